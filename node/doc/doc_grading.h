@@ -111,6 +111,9 @@ struct doc_grading {
     /* `test_timeout_ms` comes from an option or from testmesh.ini, and is neither the default nor a
      * format's. Needs RULE_CHOSEN_TIMEOUT. */
     bool is_timeout_chosen;
+    /* A run of an attempt gives no mark, because the tests have `marking_rules` 0. Other attempts
+     * have their marks from imitated graders, and with the students' conftest.py. */
+    bool is_unmarked;
 };
 
 /* Says whether the survey found a format. Returns false if `self` is NULL. */

@@ -6,6 +6,10 @@
 
 #include <assert.h>
 
+/* Raise this only if ordinary stored files and tests would get another mark. */
+#define GENERATION    3
+#define REQUEST_RULES 8
+
 /* When a rerun has a rule. */
 enum rule_rerun {
     KEPT,    /* if the earlier request has it */
@@ -185,8 +189,8 @@ struct rules rules_choose(enum rules_occasion occasion, struct rules offered, st
 
 void rules_store(struct doc_req *req)
 {
-    req->switches =
-        (struct request_switches){.rules = req->search ? 0 : 8, .version = 11, .is_lasting = true};
+    req->switches = (struct request_switches){
+        .rules = req->search ? 0 : REQUEST_RULES, .version = 11, .is_lasting = true};
 }
 
 void rules_store_in_tests(uint64_t seed, struct doc_grading *grading)
@@ -198,5 +202,24 @@ void rules_store_in_tests(uint64_t seed, struct doc_grading *grading)
                                                       .has_evidence = true,
                                                       .solution_decides = true,
                                                       .has_file_rules = true,
-                                                      .generation = 3};
+                                                      .generation = GENERATION};
+}
+
+bool rules_are_tests_older(const struct doc_grading *grading)
+{
+    return grading && grading->module_count > 0 &&
+           (grading->switches.generation < GENERATION || grading->switches.rules < RULES_MARKING);
+}
+
+bool rules_allow_reuse(const struct doc_req *req)
+{
+    return req->switches.rules >= REQUEST_RULES && !rules_are_tests_older(req->grading);
+}
+
+void rules_renew_tests(struct doc_grading *grading)
+{
+    if (rules_are_tests_older(grading)) {
+        grading->switches.generation = GENERATION;
+        grading->switches.rules = RULES_MARKING;
+    }
 }

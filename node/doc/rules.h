@@ -129,4 +129,14 @@ void rules_store(struct doc_req *req);
 /* Sets the switches of new tests. Without modules, they get only the seed. */
 void rules_store_in_tests(uint64_t seed, struct doc_grading *grading);
 
+/* Says whether stored tests would give other marks today than under the release that stored them.
+ * Accepts NULL. */
+bool rules_are_tests_older(const struct doc_grading *grading);
+
+/* Says whether a new run may reuse the results of `req`, because it would get the same ones. */
+bool rules_allow_reuse(const struct doc_req *req);
+
+/* For stored tests with which every project runs again. What their upload has decided stays. */
+void rules_renew_tests(struct doc_grading *grading);
+
 #endif

@@ -110,6 +110,7 @@ static const struct field doc_grading_rows[] = {
     {"uses", FIELD_TEXTS(uses, use_count, DOC_LISTED_MAX), .flags = FIELD_ASSERTED},
     {"generation", FIELD_UINT(switches.generation, UINT32_MAX)},
     {"timeout_chosen", FIELD_BOOL(is_timeout_chosen)},
+    {"unmarked", FIELD_BOOL(is_unmarked)},
 };
 FIELD_TABLE(doc_grading, .after_read = check_grading);
 #undef FIELD_STRUCT

@@ -5,7 +5,7 @@
  * unchanged projects, the plan (the list of modules) and the results that need not run again are
  * copied into the new document. The mesh then runs only the modules without a result. The control
  * projects, which are the empty project and the solution, stay at the end of the list. After new
- * tests or a new solution, no result is kept. */
+ * tests or a new solution, or if an older release has made the results, none is kept. */
 #include "node/doc/doc_copy.h"
 #include "node/doc/doc_runs.h"
 #include "node/marks/names.h"
@@ -25,7 +25,9 @@
  * produced. */
 #define NO_LEADER_BALLOT ((struct ballot){.epoch = 1})
 #define VERSIONS_LOST    "the earlier versions of its packages could not be kept, and are chosen again"
-#define NO_EFFECT        " has no effect: a rerun keeps the earlier value; upload again to change it"
+#define OLDER_RESULTS                                                                              \
+    "every project runs again, because an older release has made the earlier results"
+#define NO_EFFECT " has no effect: a rerun keeps the earlier value; upload again to change it"
 
 /* One project of the new evaluation. */
 struct entry {
@@ -56,9 +58,10 @@ static bool is_run_of_checkout(const struct rerun *self)
            !doc_hash_is_set(&self->earlier->req->overlay);
 }
 
-static bool has_new_marking(const struct rerun *self)
+static bool repeats_all(const struct rerun *self)
 {
-    return self->request->has_tests || self->request->has_solution;
+    return self->request->has_tests || self->request->has_solution ||
+           !rules_allow_reuse(self->earlier->req);
 }
 
 /* With new tests, options on marking alone leave those on running as they were. */
@@ -83,6 +86,18 @@ static int check_folder(const struct rerun *self, struct err *err)
     return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings",
                       "a rerun cannot change `folder`, because the upload would have kept other "
                       "files: send the class again");
+}
+
+/* Such tests were stored in a form that only the imitations of their graders could run. */
+static int check_format(const struct rerun *self, struct err *err)
+{
+    const struct doc_grading *grading = self->earlier->req->grading;
+    if (self->request->has_tests || !doc_has_format(grading) ||
+        rules_apply_to_tests(grading, RULE_REAL_RUNNERS))
+        return 0;
+    return err_refuse(err, ERR_UNPROCESSABLE, "unprocessable",
+                      "an older release has stored the tests in a form that cannot run any more: "
+                      "send the tests again with the rerun");
 }
 
 /* ---- the list of projects -------------------------------------------------------------------- */
@@ -297,7 +312,7 @@ static void keep_plan_and_results(const struct rerun *self, uint32_t p, struct d
     /* A control project runs again only if its setup failed. */
     bool wanted =
         p < self->count ? is_wanted(self, entry) : plan && plan->setup.outcome != OUTCOME_NONE;
-    if (!plan || plan->lacks_tools || self->request->options || has_new_marking(self) ||
+    if (!plan || plan->lacks_tools || self->request->options || repeats_all(self) ||
         entry->is_changed || (wanted && (!self->request->is_failed || plan->fault.text)))
         return;
     size_t before = out->res_count;
@@ -341,7 +356,8 @@ static bool is_replaced(const struct rerun *self, const char *folder)
 static bool is_outdated(const struct rerun *self, const struct doc_ignored *row)
 {
     enum message message = message_identify(row->code, row->why);
-    if (message == MESSAGE_VERSIONS_LOST || message == MESSAGE_NO_EFFECT)
+    if (message == MESSAGE_VERSIONS_LOST || message == MESSAGE_NO_EFFECT ||
+        message == MESSAGE_OLDER_RESULTS)
         return true;
     if (message == MESSAGE_NEWER_EVALUATION) /* stages_series.c decides */
         return false;
@@ -390,13 +406,13 @@ static char *describe_sent(const struct rerun *self, const struct entry *entry,
     const char *folder = self->request->folder;
     const char *as = folder && strchr(folder, '/') ? folder : entry->sent->name;
     bool is_renamed = strcmp(entry->sent->name, entry->project.name) != 0;
-    const char *what =
-        entry->earlier < 0 && is_renamed
-            ? "new: the earlier evaluation has another student of this name"
-        : entry->earlier < 0    ? "new: the earlier evaluation has no project of this name"
-        : entry->is_changed     ? "replaces the earlier submission"
-        : has_new_marking(self) ? "has the same files as before"
-                                : "has the same files as before and keeps its results";
+    const char *what = entry->earlier < 0 && is_renamed
+                           ? "new: the earlier evaluation has another student of this name"
+                       : entry->earlier < 0
+                           ? "new: the earlier evaluation has no project of this name"
+                       : entry->is_changed ? "replaces the earlier submission"
+                       : repeats_all(self) ? "has the same files as before"
+                                           : "has the same files as before and keeps its results";
     if (entry->sent->student.platform)
         return mem_strdup(what);
     owned_buf text = BUF_INIT;
@@ -537,6 +553,7 @@ static const struct doc_grading *choose_grading(const struct rerun *self, bool k
     const struct doc_grading *grading = kept_weights_init(weights, self->earlier, keeps_results);
     if (self->request->has_tests)
         weights->grading = *self->sent->grading;
+    rules_renew_tests(&weights->grading);
     if ((self->request->trusts_tests || (options && options->trusts_tests)) &&
         doc_has_given_tests(self->earlier->req))
         weights->grading.trusts_tests = true;
@@ -562,6 +579,9 @@ static void build_delta(const struct rerun *self, struct delta *out)
     struct delta delta = {.id = self->earlier->id, .plans = plans, .res = recs};
     size_t total = self->count + add_controls(self);
     remark_on_ignored_options(self, &new_remarks);
+    if (!rules_allow_reuse(before) && !self->request->has_tests && !is_run_of_checkout(self))
+        add_row(&new_remarks,
+                (struct doc_ignored){"", OLDER_RESULTS, message_code(MESSAGE_OLDER_RESULTS)});
     for (uint32_t p = 0; p < total; p++) {
         size_t first = delta.res_count;
         keep_plan_and_results(self, p, plans, recs, &delta);
@@ -612,8 +632,8 @@ int rerun_delta(const struct doc *earlier, const struct rerun_request *request,
     if (request->has_tests && sent->grading->control_count > 0)
         self.sent_controls[DOC_CONTROL_EMPTY] = &sent->projects[--students.project_count];
     *out = (struct delta){0};
-    int rc = check_folder(&self, err) || check_env(&self, err) || merge_projects(&self, err) ||
-                     find_named(&self, err)
+    int rc = check_folder(&self, err) || check_format(&self, err) || check_env(&self, err) ||
+                     merge_projects(&self, err) || find_named(&self, err)
                  ? err->code
                  : 0;
     for (size_t i = 0; !rc && i < self.count; i++)

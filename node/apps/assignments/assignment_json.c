@@ -180,12 +180,14 @@ static void warn_of_incomplete(const struct assignment_shown *self, struct opt_l
         opt_list_add(warnings, text.data);
 }
 
-void assignment_json_students(const struct assignment_shown *self, const struct ledger_row *only,
-                              struct json_out *out)
+void assignment_json_students(const struct assignment_shown *self, const char *of_tests,
+                              const struct ledger_row *only, struct json_out *out)
 {
     const struct ledger *ledger = self->ledger;
     struct opt_list warnings = {0};
     no_mark_text_of_node(ledger, self->causes, &warnings);
+    if (of_tests)
+        opt_list_add(&warnings, of_tests);
     no_mark_text_of_class(ledger, &warnings);
     warn_of_incomplete(self, &warnings);
     json_out_key_array(out, "warnings");

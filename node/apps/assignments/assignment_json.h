@@ -20,9 +20,10 @@ struct assignment_shown {
 /* Writes the settings, the tests and the counts, but not the students. */
 void assignment_json_head(const struct assignment_shown *self, struct json_out *out);
 
-/* Writes "warnings" and "students": all students, or the student `only` with all attempts. */
-void assignment_json_students(const struct assignment_shown *self, const struct ledger_row *only,
-                              struct json_out *out);
+/* Writes "warnings" and "students": all students, or the student `only` with all attempts.
+ * `of_tests` is no_mark_text_of_tests(). */
+void assignment_json_students(const struct assignment_shown *self, const char *of_tests,
+                              const struct ledger_row *only, struct json_out *out);
 
 /* Writes the page of the student of `row`. It has nothing about other students, and no result of a
  * hidden test before the marks are published. */

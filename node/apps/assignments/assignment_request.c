@@ -5,6 +5,7 @@
 
 #include "node/apps/accounts/account_request.h"
 #include "node/apps/assignments/classes.h"
+#include "node/apps/assignments/no_mark_text.h"
 #include "node/apps/exports/sheet.h"
 #include "node/report/reviews.h"
 #include "node/submit/admit.h"
@@ -53,6 +54,12 @@ const struct ledger *assignment_in_path(const struct request *request, struct er
     err_refuse(err, ERR_NOT_FOUND, "assignment-not-found",
                "\"%.40s\" is not the id of an assignment", text);
     return NULL;
+}
+
+const char *assignment_warn_of_tests(const struct backend *backend, const struct ledger *ledger)
+{
+    return no_mark_text_of_tests(
+        store_find(backend->config.store, ledger->assignment->tests.id, NULL));
 }
 
 struct assignment_shown assignment_shown_of(const struct backend *backend,
@@ -169,6 +176,7 @@ void assignment_request_show(struct assignment_request *self, int status)
         assignment_request_refuse(self, &err);
         return;
     }
+    const char *of_tests = assignment_warn_of_tests(backend, ledger);
     const struct assignment_shown shown = assignment_shown_of(backend, ledger);
     owned_buf text = BUF_INIT;
     struct json_out out;
@@ -176,7 +184,7 @@ void assignment_request_show(struct assignment_request *self, int status)
     json_out_open_object(&out);
     assignment_json_head(&shown, &out);
     impact_put(&self->changes, &self->edits.notes, &out);
-    assignment_json_students(&shown, NULL, &out);
+    assignment_json_students(&shown, of_tests, NULL, &out);
     json_out_close_object(&out);
     assignment_request_respond(self, status, &text);
 }

@@ -62,6 +62,9 @@ const struct ledger *assignment_of_id(const struct backend *backend, uint64_t id
 struct assignment_shown assignment_shown_of(const struct backend *backend,
                                             const struct ledger *ledger);
 
+/* Returns no_mark_text_of_tests(). It calls store_find(), which may read a file. */
+const char *assignment_warn_of_tests(const struct backend *backend, const struct ledger *ledger);
+
 /* Creates a request. The caller must pass it on to a function that takes `self_owned`. */
 struct assignment_request *assignment_request_new(const struct request *request, uint64_t id);
 

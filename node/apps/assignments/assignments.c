@@ -89,13 +89,14 @@ void assignments_show(struct http_exchange *x, void *arg)
         http_reply_problem(x, &err);
         return;
     }
+    const char *of_tests = assignment_warn_of_tests(arg, ledger);
     const struct assignment_shown shown = assignment_shown_of(arg, ledger);
     owned_buf text = BUF_INIT;
     struct json_out out;
     json_out_init(&out, &text);
     json_out_open_object(&out);
     assignment_json_head(&shown, &out);
-    assignment_json_students(&shown, only, &out);
+    assignment_json_students(&shown, of_tests, only, &out);
     json_out_close_object(&out);
     reply_json(x, &text);
 }

@@ -89,8 +89,8 @@ bool derived_doc_is_check(const struct doc *doc, uint64_t assignment)
            req->grading->control_count > 0 && doc_student_count(req) == 0;
 }
 
-/* Controls that have not ended, or that could not be set up, run again beside the student's code.
- */
+/* Controls run again beside the student's code if they have not ended, could not be set up, or may
+ * have run differently than they would today. */
 static bool has_usable_controls(const struct doc *check)
 {
     owned_delta work = {0};
@@ -101,7 +101,7 @@ static bool has_usable_controls(const struct doc *check)
     for (size_t i = 0; i < work.res_count; i++)
         if (work.res[i].blame == BLAME_CLUSTER)
             return false;
-    return doc_is_complete(check);
+    return doc_is_complete(check) && rules_allow_reuse(check->req);
 }
 
 void derived_doc_attempt(const struct doc *check, const struct doc_req *sent, struct delta *out)
@@ -111,14 +111,16 @@ void derived_doc_attempt(const struct doc *check, const struct doc_req *sent, st
     uint32_t controls = tests->grading->control_count;
     struct doc_project projects[1 + DOC_CONTROLS] = {sent->projects[0]};
     struct doc_req req = *sent;
+    struct doc_grading grading = *tests->grading;
     owned_delta work = {0};
+    grading.is_unmarked = !rules_apply_to_tests(&grading, RULE_REAL_RUNNERS);
     for (uint32_t i = 0; i < controls; i++)
         projects[1 + i] = tests->projects[i];
     req.projects = projects;
     req.project_count = 1 + controls;
     req.options = tests->options;
     req.overlay = tests->overlay;
-    req.grading = tests->grading;
+    req.grading = &grading;
     req.given_variables = tests->given_variables;
     req.pythons = tests->pythons;
     req.given_python = tests->given_python;

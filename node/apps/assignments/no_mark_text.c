@@ -149,6 +149,19 @@ static void add_old_rules(const struct ledger *ledger, struct opt_list *out)
     opt_list_fini(&names);
 }
 
+#define OLDER_TESTS(effect)                                                                        \
+    "An older release has stored the tests, so new hand-ins " effect                               \
+    ". Send the tests again (`testmesh assignment tests`) to mark all attempts alike"
+
+const char *no_mark_text_of_tests(const struct doc *check)
+{
+    if (!check || !check->req || !rules_are_tests_older(check->req->grading))
+        return NULL;
+    return rules_apply(check->req, RULE_REAL_RUNNERS)
+               ? OLDER_TESTS("may get other marks than equal ones from before the upgrade")
+               : OLDER_TESTS("get no mark yet");
+}
+
 void no_mark_text_of_class(const struct ledger *ledger, struct opt_list *out)
 {
     if (ledger->withheld) {

@@ -20,4 +20,8 @@ void no_mark_text_of_class(const struct ledger *ledger, struct opt_list *out);
 void no_mark_text_of_node(const struct ledger *ledger, struct gap_causes causes,
                           struct opt_list *out);
 
+/* Returns a static warning if an older release has stored the tests, or NULL. `check` is the
+ * evaluation that holds them, and may be NULL. */
+const char *no_mark_text_of_tests(const struct doc *check);
+
 #endif

@@ -1,4 +1,4 @@
-"""Earlier releases and this one: an assignment with an adjusted mark, in one data folder and in one mesh."""
+"""An assignment with attempt rules 1 and an adjusted mark, in the data folder of an earlier release."""
 from __future__ import annotations
 
 from datetime import datetime, timedelta, timezone
@@ -7,7 +7,6 @@ from typing import Any
 
 import calculators
 import pytest
-import zips
 from course import STAFF, Course, token_options
 from node import PROGRAM, Node
 
@@ -74,13 +73,3 @@ def test_a_data_folder_opens_with_the_same_marks(old_program: str, tmp_path: Pat
         node.start()
         assert read_results(course) == before
         check_switching(course)
-        course.hand_in("Zoé", {"calc.py": calculators.SUM})  # with the old link, tests and points
-        assert course.wait_marked() == {"Ana": 50, "Rui": 87.5, "Zoé": 80}
-        assert "recipe" not in course.get(f"/evaluation/{course.id}")["projects"]["Zoé"]
-        tests = [("tests", "tests.zip", zips.of_files({calculators.MODULE: calculators.TESTS}))]
-        assert "inherited" in str(course.ask("POST", course.path + "/tests", tests).json()["notes"])
-        assert course.wait_marked() == {"Ana": 50, "Rui": 87.5, "Zoé": 80}
-        newer = Course.create(node, STAFF, TESTS, ROSTER, name="Week 2")
-        newer.hand_in("Zoé", {"calc.py": calculators.SUM})
-        newer.wait_marked()
-        assert "recipe" in newer.get(f"/evaluation/{newer.id}")["projects"]["Zoé"]

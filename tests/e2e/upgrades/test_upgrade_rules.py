@@ -1,4 +1,4 @@
-"""Tests that commit 3fc932f7 has stored keep their rules of marking, although new tests get the real runners."""
+"""Tests that commit 3fc932f7 has stored for the imitations of other graders give no wrong mark today."""
 from __future__ import annotations
 
 from pathlib import Path
@@ -42,6 +42,7 @@ LESSONS = {
     "classroom": Lesson({**{path: text for path, text in classrooms.WORKFLOW.items() if path != "calc_test.py"},
                          "tests/calc_test.py": classrooms.CALC_TEST}, *list(classrooms.SUBMISSIONS.values())[:2]),
 }
+FORMATS = {"gradescope", "nbgrader", "classroom"}
 
 pytestmark = pytest.mark.soak
 
@@ -75,25 +76,31 @@ def old_node(old_program: str, tmp_path: Path) -> Iterator[Node]:
 
 
 @pytest.mark.parametrize("name", LESSONS)
-def test_only_new_tests_get_the_new_rules(old_node: Node, name: str) -> None:
+def test_equal_files_never_get_two_marks(old_node: Node, name: str) -> None:
     node, lesson = old_node, LESSONS[name]
     stored = grade(node, lesson)
     path, before = f"/evaluation/{stored['id']}", marks(stored)
-    course = Course.create(node, STAFF, lesson.tests, "Ana\nRui\n")
+    course = Course.create(node, STAFF, lesson.tests, "Ana\nRui\nEva\n")
     course.hand_in("Ana", lesson.ana)
     course.hand_in("Rui", lesson.rui)
     in_course = course.wait_marked()
-    assert None not in [*before.values(), *in_course.values()]
+    assert None not in [*before.values(), in_course["Ana"], in_course["Rui"]]
     node.stop()
     node.program = PROGRAM
     node.start()
 
     assert (marks(course.get(path)), course.wait_marked()) == (before, in_course)
-    fresh = grade(node, lesson)  # first, so that the caches have the same files under the new rules
-    assert fresh["marking_rules"] == 1 and marks(fresh) != before
-    again = evaluate(node, path + "/rerun", {"options": {}})
-    assert (marks(again), again["marking_rules"]) == (before, 0)
-    assert marks(evaluate(node, path + "/rerun", [pack(Eva=lesson.rui)])) == {**before, "Eva": before["Rui"]}
-    replaced = course.ask("POST", course.path + "/tests", [("tests", "tests.zip", zips.of_files(lesson.tests))]).json()
-    assert replaced["tests"]["marking_rules"] == 0 and "the assignment was created with them" in str(replaced["notes"])
+    fresh = marks(grade(node, lesson))
+    assert fresh != before
+    tests = ("tests", "tests.zip", zips.of_files(lesson.tests))
+    if name in FORMATS:
+        assert "send the tests again" in ask(node, STAFF, "POST", path + "/rerun", {}).json()["detail"]
+    else:
+        late = marks(evaluate(node, path + "/rerun", [pack(Eva=lesson.rui)]))
+        assert late["Eva"] == late["Rui"]
+    assert marks(evaluate(node, path + "/rerun", [tests])) == fresh
+    course.hand_in("Eva", lesson.rui)
     assert course.wait_marked() == in_course
+    assert course.ask("POST", course.path + "/tests", [tests]).json()["tests"]["marking_rules"] == 1
+    renewed = course.wait_marked()
+    assert renewed["Eva"] == renewed["Rui"] and renewed != in_course

@@ -57,15 +57,16 @@ static int set_up(void **unused)
     (void)unused;
     err = (struct err)ERR_INIT;
     earlier = doc_new(1);
-    const struct doc_req req = {.created_ms = 5,
-                                .name = "week 3",
-                                .options = {.timeout_s = 9},
-                                .secret = {{8}},
-                                .statuses = true,
-                                .projects = class,
-                                .project_count = countof(class),
-                                .ignored = left_out,
-                                .ignored_count = countof(left_out)};
+    struct doc_req req = {.created_ms = 5,
+                          .name = "week 3",
+                          .options = {.timeout_s = 9},
+                          .secret = {{8}},
+                          .statuses = true,
+                          .projects = class,
+                          .project_count = countof(class),
+                          .ignored = left_out,
+                          .ignored_count = countof(left_out)};
+    rules_store(&req);
     join(&(struct delta){.id = 1, .req = &req});
     for (uint32_t p = ANA; p <= MAX; p++) {
         struct doc_plan plan = {.p = p,
@@ -131,6 +132,34 @@ static void the_whole_runs_again(void **unused)
     assert_int_equal(req->ignored_count, 2);
 }
 
+static void results_of_an_older_release_are_not_reused(void **unused)
+{
+    (void)unused;
+    static const char *const given[] = {"test_a.py", "test_b.py"};
+    static const struct {
+        uint32_t rules, marking, generation;
+        const char *kept;
+    } cases[] = {{8, 1, 3, "ana/0 ana/1"}, {7, 1, 3, ""}, {8, 1, 2, ""}, {8, 0, 3, ""}};
+    struct doc_grading grading = {.modules = given, .module_count = countof(given)};
+    const struct doc_req *stored = earlier->req;
+    struct doc_req req = *stored;
+    req.grading = &grading;
+    earlier->req = &req;
+    for (size_t i = 0; i < countof(cases); i++) {
+        req.switches.rules = cases[i].rules;
+        grading.switches =
+            (struct grading_switches){.rules = cases[i].marking, .generation = cases[i].generation};
+        assert_int_equal(run("{\"projects\": [\"eva\", \"max\"]}", NULL, 0), 0);
+        expect_kept(cases[i].kept);
+        assert_int_equal(again.req->remark_count, *cases[i].kept ? 0 : 1);
+        assert_true(rules_allow_reuse(again.req));
+    }
+    grading.formats = given;
+    grading.format_count = 1;
+    assert_int_equal(run("", NULL, 0), ERR_UNPROCESSABLE);
+    earlier->req = stored;
+}
+
 static void only_what_failed(void **unused)
 {
     (void)unused;
@@ -160,7 +189,8 @@ static void secret_variables_must_be_given_again(void **unused)
 /* Everybody has one list of versions. The arguments apply only to Max. */
 static void set_up_with_recipes(const char *missing, const char *as_of)
 {
-    const struct doc_req req = {.projects = class, .project_count = 3};
+    struct doc_req req = {.projects = class, .project_count = 3};
+    rules_store(&req);
     doc_free(earlier);
     earlier = doc_new(1);
     join(&(struct delta){.id = 1, .req = &req});
@@ -222,13 +252,14 @@ static void a_run_of_the_plugin_is_set_up_as_a_new_upload(void **unused)
     assert_int_equal(rerun_request_read(&request, body, strlen(body), &err), 0);
     for (unsigned kind = 0; kind < 4; kind++) {
         bool is_plugin = kind & 1, has_tests = kind & 2, is_new = is_plugin && !has_tests;
-        const struct doc_req req = {.overlay = {{has_tests}},
-                                    .pythons = {pythons, 1},
-                                    .projects = class,
-                                    .project_count = 1,
-                                    .remarks = &remark,
-                                    .remark_count = 1};
+        struct doc_req req = {.overlay = {{has_tests}},
+                              .pythons = {pythons, 1},
+                              .projects = class,
+                              .project_count = 1,
+                              .remarks = &remark,
+                              .remark_count = 1};
         const struct doc_req sent = {.pythons = {pythons, 2}, .options.has_own_command = is_plugin};
+        rules_store(&req);
         doc_free(earlier);
         earlier = doc_new(1);
         join(&(struct delta){.id = 1, .req = &req});
@@ -375,6 +406,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STORY(the_whole_runs_again),
         STORY(only_what_failed),
+        STORY(results_of_an_older_release_are_not_reused),
         STORY(options_of_its_own_leave_no_earlier_result),
         STORY(only_some_projects),
         STORY(unchanged_projects_share_their_versions),

@@ -26,8 +26,6 @@ static const char variables[] = "{\"KEY\": \"a secret value\"}";
 static const char notebook[] = "{\"formats\": [\"notebook\"], \"modules\": [\"a.ipynb\"], "
                                "\"files\": [], \"has_solution\": true}";
 
-static const char with_format[] = "{\"formats\": [\"a\"], \"modules\": [\"a\"], \"files\": []}";
-
 struct field {
     const char *name, *value;
 };
