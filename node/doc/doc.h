@@ -14,7 +14,7 @@
  *   cancel            false < true
  *   res[p][plan][m]   (real, epoch, owner, -n, node, dig)   the result that counts so far
  *   seal              see enum doc_seal_state           the plans and results that count for ever
- *   com               (epoch, owner)                    without RULE_LASTING_RESULTS: committed,
+ *   com               (epoch, owner)                    only in the oldest documents: committed,
  *   degraded          false < true                      and was so once without a majority
  *   conflicts         union                             see enum doc_conflict
  *   bases             union                             replace the base of a patch (doc_base.h)
@@ -116,7 +116,6 @@ struct doc_options {
     int32_t priority; /* -100 … 100 */
     bool network;     /* asked for more than the loopback */
     bool has_strict_requirements; /* they are installed in whole, or the project fails */
-    /* The rest needs RULE_RUN_OPTIONS. */
     bool has_strict_verdicts; /* the option "strict" */
     bool is_undivided;        /* each suite runs in one process */
     enum doc_dist dist;
@@ -128,11 +127,11 @@ struct doc_options {
     struct doc_words fetch;          /* patterns of files that come back from the tests */
     struct doc_words variables;      /* NAME=VALUE; no secrets */
     uint32_t services;               /* to start; a set as in runner/services/services.h */
-    struct doc_words with; /* further requirements. Needs DOC_VERSION_WITH */
-    bool is_independent;   /* each module can run by itself. Needs DOC_VERSION_INDEPENDENT */
-    struct doc_words together; /* NUMBER:PATH, see doc_options_find_bond(). Needs DOC_VERSION_TOGETHER */
-    uint32_t test_timeout_s; /* without an instructor's tests; 0: none. Needs DOC_VERSION_TEST_TIMEOUT */
-    /* The rest needs RULE_RECIPES. Each text replaces that key of testmesh.ini, or is NULL. */
+    struct doc_words with; /* further requirements */
+    bool is_independent;   /* each module can run by itself */
+    struct doc_words together; /* NUMBER:PATH, see doc_options_find_bond() */
+    uint32_t test_timeout_s; /* without an instructor's tests; 0: none */
+    /* Each text below replaces that key of testmesh.ini, or is NULL. */
     bool has_own_command; /* tox adds nothing to `pytest_args` and `directory` */
     bool is_mirror;       /* the upload describes the caller's environment: describe_mirror.py */
     uint32_t collected;   /* tests of the caller, which runs those without a result itself; or 0 */
@@ -147,11 +146,11 @@ struct doc_fault {
     int32_t exit_code;
 };
 
-/* Facts of an upload or a clone that can leave its project without a mark. They need RULE_CLONE_GAPS. */
+/* Facts of an upload or a clone that can leave its project without a mark. */
 struct doc_lacks {
     bool access;    /* the host refused the sender's token, or a rerun or a class may need one */
     bool submodule; /* the repository has one, whose files are not in the bundle */
-    bool room;      /* its `failure` is a limit on uploads or clones. Needs RULE_UNMARKED_LIMITS */
+    bool room;      /* its `failure` is a limit on uploads or clones */
 };
 
 struct doc_project {
@@ -164,20 +163,19 @@ struct doc_project {
     const char *failure; /* why it cannot be run at all; NULL if it can */
     bool is_clusters;    /* the cluster is to blame for it, and not the project */
     struct doc_lacks lacks;
-    struct student_facts student; /* stored only with RULE_STUDENT_FACTS */
+    struct student_facts student;
     struct doc_standing standing;
-    /* The rest is stored only with RULE_RECIPES. */
     uint32_t test_files;  /* of `files`, by their names; 0: not counted */
     uint32_t committed_s; /* the time of a repository's commit, since 1970; 0: not known */
     uint32_t kept;        /* its row of `doc_req.kept`, from 1; 0: none */
-    const char *tags;     /* as in struct doc_source; stored only with RULE_GIT_TAGS */
-    /* With RULE_INNER_FOLDERS, if it was the only project of a rerun's upload: the path from the
+    const char *tags;     /* as in struct doc_source */
+    /* If it was the only project of a rerun's upload: the path from the
      * folder that has its name to its files. NULL if there is none. */
     const char *inner;
-    /* With RULE_LEFT_OUT_FILES: the files beside its code that are not in `bundle`, as a text for
+    /* The files beside its code that are not in `bundle`, as a text for
      * people. NULL if there are none. */
     const char *left_out;
-    /* These need RULE_FILE_LISTINGS, which hides them from older nodes, and no overlay. */
+    /* These are set only if the request has no overlay. */
     bool is_listed;       /* `bundle` has a listing, and `tree` is the hash of the merged listing */
     struct doc_base base; /* if set, `bundle` is a patch to it */
 };
@@ -188,13 +186,13 @@ bool doc_is_repository(const struct doc_project *project);
 struct doc_ignored {
     const char *path;
     const char *why;
-    const char *code; /* of `why` (proto/base/message.h); or NULL. Needs RULE_MESSAGE_CODES */
+    const char *code; /* of `why` (proto/base/message.h); or NULL */
 };
 
 enum doc_kind { DOC_ZIP, DOC_GIT };
 
-/* The authenticated owner of an evaluation. All zero if the request had no credentials, or if a
- * node of an earlier release was a member; such an evaluation counts as the staff's. */
+/* The authenticated owner of an evaluation. All zero if the request had no credentials, or if none
+ * was stored; such an evaluation counts as the staff's. */
 struct doc_user {
     uint64_t id;      /* at most ID_EVAL_MAX; never served, because it may derive from a token */
     const char *name; /* of the account or token, for people */
@@ -203,9 +201,9 @@ struct doc_user {
 
 struct doc_req {
     uint64_t created_ms; /* wall clock of the accepting node */
-    uint64_t order_ms;   /* replaces `created_ms` in the order of lists; or 0. Needs RULE_LIST_ORDER */
-    uint32_t node_count; /* that could run tests at its start. Needs RULE_TIMED_REPEATS */
-    struct request_switches switches; /* imply its rules (rules.h) */
+    uint64_t order_ms;   /* replaces `created_ms` in the order of lists; or 0 */
+    uint32_t node_count; /* that could run tests at its start */
+    struct request_switches switches; /* say how its results are read (rules.h) */
     enum doc_kind kind;
     const char *name; /* given by the user, or the file's name */
     struct doc_options options;
@@ -221,7 +219,7 @@ struct doc_req {
     const char *by;     /* who asked for it, in their own words; or NULL */
     struct doc_user user;
     uint64_t rerun_of;  /* the evaluation that this one runs again; 0: none */
-    uint64_t origin;    /* of a rerun: see doc_origin(); needs RULE_RERUN_ORIGIN */
+    uint64_t origin;    /* of a rerun: see doc_origin() */
     uint64_t who; /* stands for who sent it, whose turns are shared (node/submit/submitter.h); 0: not known */
     struct doc_words env; /* names of the variables whose values are in `secret` */
     struct doc_words given_variables; /* NAME=VALUE: the section [env] of the instructor's tests */
@@ -260,7 +258,7 @@ struct doc_fence {
     uint64_t gen; /* the owner's generation: one process life; 0: handed to it by another */
     const struct id_node *reps;
     size_t rep_count;
-    const struct doc_leader *first; /* accepted the request; or NULL. Needs RULE_FIRST_LEADER */
+    const struct doc_leader *first; /* accepted the request; or NULL */
 };
 
 /* What a project's repository was found to hold: found by the owner after the request was
@@ -275,9 +273,9 @@ struct doc_source {
     struct hash tree;
     uint64_t bytes;
     uint32_t files;
-    uint32_t test_files;  /* must be 0 without RULE_FIRST_UPLOAD */
-    uint32_t committed_s; /* must be 0 without RULE_PACKAGE_DATES */
-    const char *tags;     /* of the commit (runner/git/refs.h); or NULL. Needs RULE_GIT_TAGS */
+    uint32_t test_files;
+    uint32_t committed_s;
+    const char *tags;     /* of the commit (runner/git/refs.h); or NULL */
     const char *failure;
     bool is_clusters;
     struct doc_lacks lacks;
@@ -313,14 +311,12 @@ struct doc_plan {
     const char *requirements; /* which file was used and why; or NULL */
     const char *const *notes; /* for the user: what of it was not used, how to do better */
     size_t note_count;
-    /* For each note its code (proto/base/message.h) or ""; empty if none has one. Needs
-     * RULE_MESSAGE_CODES. */
+    /* For each note its code (proto/base/message.h) or ""; empty if none has one. */
     struct doc_words note_codes;
     struct doc_setup setup;
-    /* It records a fault of the mesh, and loses to every plan that does not. Needs
-     * RULE_MINORITY_FAULTS. */
+    /* It records a fault of the mesh, and loses to every plan that does not. */
     bool yields;
-    /* `setup` is a limit other than the sandbox's, so there is no mark. Needs RULE_UNMARKED_LIMITS. */
+    /* `setup` is a limit other than the sandbox's, so there is no mark. */
     bool is_over_limit;
     struct doc_fault fault; /* of the collection, where no module tells it */
     bool is_undivided;      /* all modules go to one session */
@@ -328,24 +324,24 @@ struct doc_plan {
     const char *python;        /* "3.11" */
     const char *left_out; /* the lines of its requirements that are not installed; or NULL */
     uint32_t services;    /* that run beside its tests; a set as in `doc_options.services` */
-    struct doc_recipe recipe; /* must be zeroed without RULE_RECIPES */
+    struct doc_recipe recipe;
     const struct doc_use *uses; /* the first is of its environment, if it has one */
     size_t use_count;
     struct doc_words replacing; /* the instructor's files that replace or shadow different ones */
     /* For each of them the version of the project's Python module that it displaces, or ""
-     * (runner/intake/given/clashes.h). Empty without RULE_FILE_EVIDENCE. */
+     * (runner/intake/given/clashes.h). */
     struct doc_words replaced;
-    /* With RULE_HANDED_OUT_COPIES: for each of them the version of the project's file, of any kind;
+    /* For each of them the version of the project's file, of any kind;
      * and the instructor's files of which the project has an equal copy. */
     struct doc_words copies, unchanged;
     /* A sign that the instructor's files were written for another place, and its remedy
-     * (runner/intake/given/misplaced.h); or NULL. Both need RULE_FILE_EVIDENCE. */
+     * (runner/intake/given/misplaced.h); or NULL. */
     const char *misplaced, *remedy;
     /* A build has failed on a node without compilers or headers, so failed tests give no mark: the
-     * message; or NULL. Needs RULE_BUILD_TOOLS. */
+     * message; or NULL. */
     const char *lacks_tools;
     const struct doc_module *modules; /* in the order of pytest */
-    const struct slices *slices; /* of each (parts.h); NULL: no file is divided. Needs RULE_DIVIDED_FILES */
+    const struct slices *slices; /* of each (parts.h); NULL: no file is divided */
     size_t module_count;
 };
 
@@ -404,20 +400,20 @@ struct doc_rec {
     size_t function_count;
     const char *const *late; /* names of those of which a test was over its time; a few at most */
     size_t late_count;
-    const char *repeated;  /* why an earlier run did not count; or NULL. Needs RULE_REPEAT_REASONS */
-    uint32_t repeats;      /* a set of enum repeat. Needs RULE_LISTED_REPEATS, as does the next */
+    const char *repeated;  /* why an earlier run did not count; or NULL */
+    uint32_t repeats;      /* a set of enum repeat */
     bool repeat_changed;   /* other tests failed in its first run */
-    struct run_length length; /* zeros without RULE_OWN_LENGTHS */
-    uint32_t repeat_ms;    /* of repeats, just before `start_ms`. Needs RULE_TIMED_REPEATS */
-    bool follows_loss;     /* an earlier attempt began and was lost. Needs RULE_REDONE_RUNS */
-    const char *lost_on;   /* the name of that attempt's node; or NULL. Needs RULE_LOST_NODES */
+    struct run_length length;
+    uint32_t repeat_ms;    /* of repeats, just before `start_ms` */
+    bool follows_loss;     /* an earlier attempt began and was lost */
+    const char *lost_on;   /* the name of that attempt's node; or NULL */
     bool is_over_limit;    /* as in struct doc_plan; `message` names the limit */
     const char *disturbed; /* how the machine disturbed this run; likewise */
-    const char *skips;     /* why tests were skipped; or NULL. Needs RULE_SKIP_REASONS */
+    const char *skips;     /* why tests were skipped; or NULL */
     const char *broken; /* a syntax error in the instructor's files, which this module met; or NULL */
     const char *missing; /* imports that failed, as in struct job_result; or NULL */
     const char *notes;  /* what a format or advice.py noted on the project, a line each; or NULL */
-    /* The codes of `message` and `notes`, for message_find(); or NULL. Needs RULE_MESSAGE_CODES. */
+    /* The codes of `message` and `notes`, for message_find(); or NULL. */
     const char *codes;
     uint64_t collected;       /* of a sliced module: as in struct slices_report; or 0 */
     const uint32_t *slice_ms; /* with `collected`: the time of each of the SLICES; else NULL */
@@ -455,7 +451,7 @@ struct doc_seal {
     /* The first leader, and the one that first proposed this content. Both are NULL if they are the
      * same node, or without `doc_fence.first`. */
     const struct doc_leader *taken_from, *taken_by;
-    const struct period *periods; /* as the first proposer has recorded them. Needs RULE_PERIODS */
+    const struct period *periods; /* as the first proposer has recorded them */
     size_t period_count;
     uint64_t dig; /* computed */
 };

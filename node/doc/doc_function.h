@@ -16,12 +16,10 @@ struct doc_function {
     uint32_t bad;   /* the number that failed, had an error, or were removed by the project */
     uint32_t milli; /* the points that the function itself declares, times 1000; or 0 */
 
-    /* The remaining members are zero under the oldest rules of marking, which apply to requests
-     * without RULE_EXACT_WEIGHTS. */
+    /* The remaining members are zero in results that were stored without RULE_EXACT_WEIGHTS. */
     uint32_t rule;  /* the row of `doc_grading.points` that applies, from 1; 0: none */
     bool is_missed; /* the project could not collect the function, which counts as one bad test */
-    /* In the model solution: a test failed, and earned no partial score. It is stored only with
-     * RULE_SOLUTION_DECIDES. */
+    /* In the model solution: a test failed, and earned no partial score. */
     bool fails;
     /* One DOC_CASE_… letter for each test, in byte order of their names. NULL if all tests are
      * good, all are bad, or none was collected. */
@@ -36,11 +34,9 @@ struct doc_function {
     /* Partial credit and visibility. They are zero unless the tests are in the format of another
      * grader. */
     struct credit credit;
-    /* In the model solution: the Python module whose absence made a test fail, or NULL. It is
-     * stored only with RULE_SOLUTION_IMPORTS. */
+    /* In the model solution: the Python module whose absence made a test fail, or NULL. */
     const char *lacks;
 
-    /* The remaining members are stored only with RULE_SOLUTION_DECIDES. */
     const char
         *error; /* the first line of the failure in `fails`, for the first few functions; or NULL */
     /* A test failed for a file that lies elsewhere in the project; or NULL. It has three lines: the

@@ -76,9 +76,8 @@ struct doc_grading {
     size_t point_count;
     const struct doc_hidden *hidden;
     size_t hidden_count;
-    struct grading_switches switches; /* imply the rules of marking (rules.h) */
+    struct grading_switches switches; /* say how marks are computed (rules.h) */
 
-    /* The remaining members need RULE_CONTROL_RUNS, because earlier releases do not know them. */
     uint32_t control_count;           /* 0 … DOC_CONTROLS */
     bool keeps_own;                   /* a project's folder of tests is not replaced */
     const char *settings_path;        /* the path of testmesh.ini, or NULL */
@@ -90,26 +89,25 @@ struct doc_grading {
      * runner/intake/given/placement.h; or NULL. */
     const char *placement;
     /* For each module, the number of its complete run (1 … module_count), or 0. The modules of a
-     * complete run share one process. NULL if there are no such runs. Needs RULE_REAL_RUNNERS. */
+     * complete run share one process. NULL if there are no such runs. */
     const uint32_t *runs;
-    /* The students' conftest.py and plugins are loaded for the given tests. Needs
-     * RULE_NO_STUDENT_PLUGINS. */
+    /* The students' conftest.py and plugins are loaded for the given tests. */
     bool loads_own_plugins;
-    /* Marks are not withheld when the tests themselves look broken. Needs RULE_CLASS_SYMPTOMS. */
+    /* Marks are not withheld when the tests themselves look broken. */
     bool trusts_tests;
     /* "MODULE::NAME" for each function that the survey saw in the source, if any test is hidden. A
-     * run may have more functions, or fewer. Needs DOC_VERSION_LISTED. */
+     * run may have more functions, or fewer. */
     const char *const *listed;
     size_t listed_count;
     /* The instructor's files are placed below this folder of each project, and the tests start
-     * there; or NULL. The paths in this struct do not include it. Needs RULE_TESTS_FOLDER. */
+     * there; or NULL. The paths in this struct do not include it. */
     const char *folder;
     /* "MODULE::FILE" for each file of the instructor's that a module imports or names, and that may
-     * be a starter file. Needs RULE_STARTER_FILES. */
+     * be a starter file. */
     const char *const *uses;
     size_t use_count;
     /* `test_timeout_ms` comes from an option or from testmesh.ini, and is neither the default nor a
-     * format's. Needs RULE_CHOSEN_TIMEOUT. */
+     * format's. */
     bool is_timeout_chosen;
     /* A run of an attempt gives no mark, because the tests have `marking_rules` 0. Other attempts
      * have their marks from imitated graders, and with the students' conftest.py. */

@@ -1,8 +1,6 @@
 /* doc_recipe: the record of how a project was set up for its tests. The node that prepares a
  * project first stores this recipe in the project's plan, so that other nodes set it up in the same
- * way. A rerun carries part of it in its request.
- *
- * Earlier releases do not know these fields, so they may be set only with RULE_RECIPES. */
+ * way. A rerun carries part of it in its request. */
 #ifndef NODE_DOC_DOC_RECIPE_H
 #define NODE_DOC_DOC_RECIPE_H
 
@@ -38,23 +36,20 @@ struct doc_recipe {
     /* The hash of the whole recipe, stored as a testmesh.ini; or zero. Projects that are set up
      * alike share that file. */
     struct hash ini;
-    /* The variables of the run that `ini` cannot set, with commas; or NULL. Needs
-     * RULE_MESSAGE_CODES. */
+    /* The variables of the run that `ini` cannot set, with commas; or NULL. */
     const char *unset;
     /* With the option `mirror`, which reproduces the client's environment: a JSON object that
      * compares the node's wheels with the client's. Otherwise NULL. At most DOC_VERSIONS_MAX
      * bytes. */
     const char *compared;
-    /* The build that the project declares has succeeded, so every node must build it. Needs
-     * RULE_AS_AUTHOR. */
+    /* The build that the project declares has succeeded, so every node must build it. */
     bool is_built;
-    /* The name of the cache folder with the data of `migrate`; or zero. It is no blob. Needs
-     * RULE_MIGRATIONS. */
+    /* The name of the cache folder with the data of `migrate`; or zero. It is no blob. */
     struct hash migration;
-    /* These two need RULE_LIST_KINDS. Read them through the functions for sentences below. */
+    /* A stored plan may lack these two, so read them through the functions for sentences below. */
     uint32_t list;  /* a list_number() (runner/env/describe.h); or 0 */
     bool is_locked; /* a lock file has chosen the versions */
-    /* A date could be tried, and no setting has decided on one. Needs RULE_AS_DECLARED. */
+    /* A date could be tried, and no setting has decided on one. */
     bool is_date_open;
 };
 
@@ -69,8 +64,8 @@ struct doc_kept {
 bool doc_choice_is_equal(const char *a, const char *b);
 bool doc_choices_are_equal(const struct doc_choices *a, const struct doc_choices *b);
 
-/* A plan's `requirements` is the sentence "[FOLDER/: ]SOURCES: EXPLANATION", by which releases
- * before 0.6.0 identify its list of packages. Only these functions read it; it may be NULL.
+/* A plan's `requirements` is the sentence "[FOLDER/: ]SOURCES: EXPLANATION", which identifies the
+ * list of a plan without `list`. Only these functions read it; it may be NULL.
  *
  * The first says whether the plan has the list of this kind and source. The last returns the
  * sentence for display, owned, without an explanation that names the first source again. */

@@ -6,7 +6,7 @@
  * prepared again. Thus no result mixes versions, whatever the order of the deltas is.
  *
  * A request may *inherit* the sets of an earlier evaluation. Such a set counts until the document
- * has one of its own for that list. Needs RULE_VERSION_SETS. */
+ * has one of its own for that list. */
 #ifndef NODE_DOC_DOC_SET_H
 #define NODE_DOC_DOC_SET_H
 
@@ -28,9 +28,8 @@ struct doc_set {
     const char *versions; /* NAME==VERSION on each line; at most DOC_VERSIONS_MAX bytes */
     const char *left_out; /* as in struct doc_plan */
     const char *lost;     /* the inherited versions that the index no longer has; or NULL */
-    /* These two need RULE_SET_NOTES. */
-    const char *older; /* notes on older wheels, a line each; or NULL */
-    bool is_aged;      /* as in struct env; it is not inherited */
+    const char *older;    /* notes on older wheels, a line each; or NULL */
+    bool is_aged;         /* as in struct env; it is not inherited */
 };
 
 struct doc_use {

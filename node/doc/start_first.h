@@ -1,9 +1,7 @@
 /* start_first: the test modules that a client wants to start before the others. The pytest plugin
  * names them, and the evaluation's leader asks here when it queues the modules.
  *
- * The paths travel in an environment variable of the request, with ':' between them. A new key in
- * the document would make nodes of earlier releases refuse the evaluation, whereas they ignore an
- * unknown variable. */
+ * The paths travel in an environment variable of the request, with ':' between them. */
 #ifndef NODE_DOC_START_FIRST_H
 #define NODE_DOC_START_FIRST_H
 

@@ -1,5 +1,5 @@
 /* unordered: with `-n 2` or more, `pytest --mesh` says that no test needs the tests before it. It
- * uses a variable, because older nodes would refuse an unknown option. */
+ * does so in a variable of the request. */
 #ifndef NODE_DOC_UNORDERED_H
 #define NODE_DOC_UNORDERED_H
 
