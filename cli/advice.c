@@ -38,21 +38,13 @@ static const struct {
     {"node-too-slow", "`testmesh ls` shows whether an upload was accepted"},
 };
 
-/* Turns the hint of a release before 0.4.0, or of nginx, into advice. Returns it owned, or NULL if
- * only a user of the HTTP API could follow the hint. */
-static char *advise_from_released(const char *hint)
+/* Returns the advice of a problem, or NULL. nginx has only hints (nginx/front.conf.in), of which
+ * those on routes and headers are for users of the HTTP API. */
+static const char *find_advice(const json_t *problem)
 {
-    static const char *const api_terms[] = {"GET /",  "POST /",   "PUT /",    "curl ",
-                                            "Send {", "header",   "Content-", "Idempotency",
-                                            "field",  "Percent-", "HTTP"};
-    const char *end = strstr(hint, " With curl,");
-    owned_mem char *advice = mem_strndup(hint, end != NULL ? (size_t)(end - hint) : strlen(hint));
-    if (strstr(advice, "Retry-After") != NULL)
-        return mem_strdup("try again later");
-    for (size_t i = 0; i < countof(api_terms); i++)
-        if (strstr(advice, api_terms[i]) != NULL)
-            return NULL;
-    return steal_ptr(&advice);
+    const char *hint = json_in_str(problem, "hint", "");
+    bool is_for_api = strstr(hint, "GET /") != NULL || strstr(hint, "header") != NULL;
+    return json_in_str(problem, "advice", is_for_api ? NULL : hint);
 }
 
 /* Appends the node's description of the error, with flags in place of API names. The detail of a
@@ -101,10 +93,7 @@ void advice_put(const struct advice_refusal *refusal, struct buf *out)
     const json_t *problem = refusal->problem;
     const char *code = json_in_str(problem, "code", "");
     const char *detail = json_in_str(problem, "detail", json_in_str(problem, "error", NULL));
-    const char *advice = json_in_str(problem, "advice", NULL);
-    owned_mem char *released =
-        advice == NULL ? advise_from_released(json_in_str(problem, "hint", "")) : NULL;
-    const char *hint = advice != NULL ? advice : released;
+    const char *hint = find_advice(problem);
     if (put_token_error(refusal, code, out))
         return;
     for (size_t i = 0; i < countof(cli_hints); i++)
@@ -113,7 +102,7 @@ void advice_put(const struct advice_refusal *refusal, struct buf *out)
     if (strcmp(code, "forbidden") == 0 && refusal->token == ADVICE_USER_TOKEN)
         hint = "the token is that of TESTMESH_TOKEN";
     if (strcmp(code, "not-found") == 0 && detail != NULL && detail[0] == '/') /* no such route */
-        hint = "the address in --node or TESTMESH_NODE has a wrong path, or the node is too old";
+        hint = "the address in --node or TESTMESH_NODE has a wrong path";
     if (detail == NULL || detail[0] == '\0') {
         buf_printf(out, "%.200s refused the request without an explanation (status %ld)",
                    refusal->url, refusal->status);

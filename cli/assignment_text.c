@@ -82,14 +82,11 @@ void assignment_put_list(const json_t *items, size_t width, struct buf *out)
     tabular_put(&table, width, false, out);
 }
 
-/* Appends whether hand-ins are open. Appends nothing for an older node, which does not say. */
 static void put_hand_in_state(const json_t *assignment, struct buf *out)
 {
-    const json_t *is_open = json_object_get(assignment, "is_open");
+    bool is_open = json_in_bool(assignment, "is_open", false);
     int64_t extensions = json_in_int(assignment, "open_extensions", 0);
-    if (is_open == NULL)
-        return;
-    buf_printf(out, "\n  hand-ins   %s", json_is_true(is_open) ? "open" : "closed");
+    buf_printf(out, "\n  hand-ins   %s", is_open ? "open" : "closed");
     if (json_in_str(assignment, "closes", NULL) != NULL) {
         buf_puts(out, "; closing time ");
         put_time(assignment, assignment, "closes", out);
@@ -154,8 +151,6 @@ void assignment_put_head(const json_t *assignment, struct buf *out)
         points_put_criteria(assignment, out);
         buf_putc(out, '\n');
     }
-    if (json_in_int(json_object_get(assignment, "tests"), "marking_rules", -1) == 0)
-        buf_puts(out, "  tests      follow the earlier rules of marking\n");
     assignment_put_warnings(assignment, out);
 }
 
@@ -187,9 +182,6 @@ static void put_remarks(const json_t *assignment, const json_t *student, struct 
     } else if (is_adjusted) {
         buf_puts(out, "; set by hand");
     }
-    if (attention == NULL && /* a node of an earlier release */
-        json_in_bool(json_object_get(student, "adjustment"), "outdated", false))
-        buf_puts(out, "; the automatic mark has changed since");
     if (json_in_str(student, "deadline", NULL) != NULL) {
         buf_puts(out, "; extended to ");
         put_time(assignment, student, "deadline", out);

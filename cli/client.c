@@ -220,36 +220,6 @@ static int read_accepted(const struct http_client *http, const struct buf *answe
     return 0;
 }
 
-/* An older node accepts the upload and ignores the solution. Its documents have no warnings. Behind
- * a reverse proxy, a newer node may send the document with the older one's remark. */
-static bool ignores_solution(const json_t *document)
-{
-    static const char unknown[] = "unknown form field \"solution\"";
-    const json_t *remarks = json_object_get(document, "remarks");
-    for (size_t i = 0; i < json_array_size(remarks); i++) {
-        const char *why = json_in_str(json_array_get(remarks, i), "why", "");
-        if (strncmp(why, unknown, strlen(unknown)) == 0)
-            return true;
-    }
-    return json_object_get(document, "warnings") == NULL;
-}
-
-static int confirm_solution(struct http_client *http, const char *id, struct err *err)
-{
-    struct err ignored = ERR_INIT;
-    owned_mem char *path = mem_printf("/evaluation/%s", id);
-    owned_json *document = client_get_json(http, path, err);
-    if (document == NULL)
-        return err->code;
-    if (!ignores_solution(document))
-        return 0;
-    bool is_deleted = client_delete(http, id, true, &ignored) != NULL;
-    return err_set(err, ERR_INVALID,
-                   "%s ignores the solution: it runs an older version of testmesh; upgrade it, or "
-                   "name no solution (evaluation %s %s)",
-                   http_url(http), id, is_deleted ? "was withdrawn" : "runs without it");
-}
-
 /* The first line says it; the hint is to do what is being done. */
 static void tell_wait(const char *why, unsigned seconds)
 {
@@ -276,19 +246,12 @@ int client_submit(struct http_client *http, const struct client_upload *upload, 
     else
         request.parts = parts;
     uint64_t patience_ms = upload->patience_ms ? upload->patience_ms : ROOM_MS;
-    int rc = http_give_key(http, &request, err);
-    if (rc == 0)
-        rc = http_insist(http, &request, patience_ms, tell_wait, &answer, err);
+    http_give_key(&request);
+    int rc = http_insist(http, &request, patience_ms, tell_wait, &answer, err);
     if (repositories.len > 0)
         explicit_bzero(repositories.data, repositories.len);
-    if (upload->is_check && (answer.status == 404 || answer.status == 405))
-        return err_set(err, ERR_INVALID,
-                       "%s cannot check tests: it runs an older version of testmesh; upgrade it",
-                       http_url(http));
     if (rc == 0)
         rc = read_accepted(http, &answer.body, id, err);
-    if (rc == 0 && upload->names_solution && !upload->is_check)
-        rc = confirm_solution(http, *id, err);
     if (rc == 0)
         buf_append(body, answer.body.data, answer.body.len);
     return rc;

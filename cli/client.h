@@ -28,7 +28,7 @@ json_t *client_ask_json(struct http_client *http, const struct http_request *req
                         struct err *err) ERR_CHECKED;
 
 /* Appends an empty line and the node's sentence on what limited a finished evaluation. Appends
- * nothing for a short evaluation, or if the node gives no sentence, as earlier releases do. */
+ * nothing for a short evaluation, or if the node gives no sentence. */
 void client_put_bottleneck(struct http_client *http, const struct result *result, struct buf *out);
 
 /* Appends one line for each of the `notes` of a response, which may be any JSON value or NULL. */
@@ -51,7 +51,6 @@ struct client_upload {
     const char *zip_name; /* what it is called there */
     const char *tests;    /* a zip that is laid over every project; NULL: none */
     const char *solution; /* an archive of the model solution; NULL: none */
-    bool names_solution;  /* in `solution`, or in the settings of the tests */
     bool is_check;        /* only the control runs: no `zip` and no `urls` */
     const char *name;     /* of the evaluation; NULL: none */
     const char *by;       /* who asks for it; NULL: nobody says */
@@ -64,8 +63,7 @@ struct client_upload {
 
 /* Submits projects, again and again while the node has no room, and says so on standard error.
  * Writes the evaluation's id, owned, to `*id`, and the answer's body to `body`. Errors: ERR_BUSY
- * where it had no room for too long; ERR_INVALID if the node is too old for a check or a solution,
- * which leaves no evaluation behind. */
+ * where it had no room for too long. */
 int client_submit(struct http_client *http, const struct client_upload *upload, char **id,
                   struct buf *body, struct err *err) ERR_CHECKED;
 

@@ -67,7 +67,6 @@ int edit_preview(struct http_client *http, const char *id, struct http_request r
     owned_mem char *path = mem_printf("/assignments/%s/preview%s", id, request.path);
     owned_buf last = BUF_INIT;
     request.path = path;
-    request.feature = request.feature != NULL ? request.feature : "--dry-run";
     owned_json *response = client_ask_json(http, &request, err);
     if (response == NULL)
         return err->code;

@@ -18,13 +18,12 @@ json_t *edit_send(struct http_client *http, const char *id, struct http_request 
                   struct err *err) ERR_CHECKED;
 
 /* Sends `request` as a dry run, and prints the changes and notes. The request's path is relative to
- * the assignment `id`. Errors: the same as for the real edit; ERR_INVALID if the node is too
- * old for dry runs. */
+ * the assignment `id`. Errors: the same as for the real edit. */
 int edit_preview(struct http_client *http, const char *id, struct http_request request,
                  struct err *err) ERR_CHECKED;
 
 /* Prints the changed marks and the notes in the node's response to an edit. `response` may be any
- * JSON value; an older node lists no changes. */
+ * JSON value. */
 void edit_print(const json_t *response);
 void edit_print_notes(const json_t *response);
 

@@ -97,7 +97,7 @@ static void log_long_step(struct follow *self)
     if ((import == NULL && (self->terminal.live || !is_due)) || !report_step(result, &words))
         return;
     owned_mem char *key = result->wait != NULL
-                              ? mem_strdup(result->wait_code ? result->wait_code : "wait")
+                              ? mem_strdup(result->wait_code)
                               : mem_printf("%s: %s", result->step ? result->step : "",
                                            import ? import : json_in_str(slow, "line", ""));
     if (!seen_add(&self->seen, "/step", key))
@@ -411,7 +411,7 @@ static int listen(struct follow *self, struct err *err)
     if (self->has_ended)
         return 0;
     if (rc == 0 && !self->is_streamed) {
-        /* A busy node has no room now for one more who watches; an earlier release has no events. */
+        /* A busy node has no room now for one more who watches. */
         self->has_ended = answer.status < 500;
         if (answer.status >= 500)
             pause_after(self, &answer, 0);
@@ -453,7 +453,6 @@ static void show_faults(struct follow *self)
     terminal_print(&self->terminal, &lines);
 }
 
-/* A node of an earlier release knows nothing of these. */
 static void show_flaky(struct follow *self)
 {
     struct err err = ERR_INIT;

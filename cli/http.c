@@ -23,6 +23,7 @@
 #define PING_TIMEOUT_MS    20000 /* a reverse proxy waits 15 s for a frozen node */
 #define RESEND_FIRST_MS    12000 /* a node refuses after 10 s if its replicas are silent */
 #define RESEND_TRIES       8
+#define VERSION_SHOWN      20   /* bytes */
 #define UNPACKED_PER_MS    2000 /* bytes of an upload that a slow node surely handles */
 
 /* OpenSSL's X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT to X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE */
@@ -35,6 +36,7 @@ struct http_client {
     size_t url_count;
     size_t at;
     const char *url; /* that is asked now */
+    bool is_check_due; /* see http_check_node() */
     bool has_noted_stale;
     bool loopback; /* the one that is asked now */
     http_tick_fn *tick;
@@ -105,6 +107,14 @@ struct http_client *http_open(const char *urls, struct err *err)
     return self;
 }
 
+struct http_client *http_open_checked(const char *urls, struct err *err)
+{
+    struct http_client *self = http_open(urls, err);
+    if (self != NULL)
+        self->is_check_due = true;
+    return self;
+}
+
 struct http_client *http_again(const struct http_client *self)
 {
     struct http_client *copy = mem_new(sizeof(*copy));
@@ -115,6 +125,7 @@ struct http_client *http_again(const struct http_client *self)
     copy->url_count = self->url_count;
     for (size_t i = 0; i < self->url_count; i++)
         copy->urls[i] = mem_strdup(self->urls[i]);
+    copy->is_check_due = self->is_check_due;
     use(copy, self->at);
     return copy;
 }
@@ -405,8 +416,8 @@ static bool found_nobody(CURLcode code)
     return code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST;
 }
 
-int http_send(struct http_client *self, const struct http_request *request, struct http_answer *out,
-              struct err *err)
+static int send_to_any(struct http_client *self, const struct http_request *request,
+                       struct http_answer *out, struct err *err)
 {
     CURLcode code = perform(self, request, out);
     for (size_t i = 1; i < self->url_count && found_nobody(code); i++) {
@@ -416,25 +427,56 @@ int http_send(struct http_client *self, const struct http_request *request, stru
     return code == CURLE_OK ? 0 : explain(self, code, err);
 }
 
-/* ---- submissions that may be sent again ------------------------------------------------------ */
+/* ---- the node's version ---------------------------------------------------------------------- */
 
-int http_give_key(struct http_client *self, struct http_request *request, struct err *err)
+/* Compares major and minor versions. Every release of testmesh gives its version, so a server that
+ * gives none is not older: the next request shows what is wrong with it. */
+static bool is_older(const char *version)
 {
-    owned_answer answer = {0};
+    unsigned major, minor, own_major, own_minor;
+    return sscanf(version, "%9u.%9u", &major, &minor) == 2 &&
+           sscanf(TESTMESH_VERSION, "%9u.%9u", &own_major, &own_minor) == 2 &&
+           (major != own_major ? major < own_major : minor < own_minor);
+}
+
+int http_check_node(struct http_client *self, struct http_answer *out, struct err *err)
+{
+    int rc = 0;
     for (size_t left = self->url_count; left-- > 0; http_turn(self)) {
         const struct http_request ping = {
             .path = "/ping", .timeout_ms = left > 0 ? CONNECT_TIMEOUT_MS : PING_TIMEOUT_MS};
         *err = (struct err)ERR_INIT;
-        if (http_send(self, &ping, &answer, err) != ERR_TIMEOUT)
+        if ((rc = send_to_any(self, &ping, out, err)) != ERR_TIMEOUT)
             break;
     }
-    owned_json *pong = json_in_parse(buf_str(&answer.body), answer.body.len, NULL);
+    if (rc != 0 || out->status == 429 || out->status >= 500)
+        return rc;
+    owned_json *pong = json_in_parse(buf_str(&out->body), out->body.len, NULL);
+    const char *version = json_in_str(pong, "version", "");
+    self->is_check_due = is_older(version);
+    if (!self->is_check_due)
+        return 0;
+    int len = (int)u64_min(strspn(version, "0123456789."), VERSION_SHOWN);
+    return err_set(err, ERR_INVALID,
+                   "%.200s runs testmesh %.*s, which is older than this client (" TESTMESH_VERSION
+                   ")\n  hint: upgrade the nodes, or use the client of testmesh %.*s",
+                   self->url, len, version, len, version);
+}
+
+int http_send(struct http_client *self, const struct http_request *request, struct http_answer *out,
+              struct err *err)
+{
+    int rc = self->is_check_due ? http_check_node(self, out, err) : 0;
+    return self->is_check_due ? rc : send_to_any(self, request, out, err);
+}
+
+/* ---- submissions that may be sent again ------------------------------------------------------ */
+
+void http_give_key(struct http_request *request)
+{
     uint64_t random[2];
     rand_system(random, sizeof random);
-    if (json_in_bool(pong, "safe_retries", false))
-        snprintf(request->key, sizeof request->key, "%016" PRIx64 "%016" PRIx64, random[0],
-                 random[1]);
-    return err->code;
+    snprintf(request->key, sizeof request->key, "%016" PRIx64 "%016" PRIx64, random[0], random[1]);
 }
 
 static uint64_t measure_files(const struct http_part *parts)
@@ -462,7 +504,7 @@ static int send_until_answered(struct http_client *self, const struct http_reque
         int rc = http_send(self, &limited, out, err);
         bool is_lost = rc == 0 ? out->status == 502 || out->status == 504
                                : rc == ERR_TIMEOUT || rc == ERR_UNAVAILABLE;
-        if (!is_lost || tries == RESEND_TRIES)
+        if (!is_lost || self->is_check_due || tries == RESEND_TRIES) /* due: no node was found */
             return rc;
         fprintf(stderr, "testmesh: no response from %s; sending again\n", self->url);
         if (rc != ERR_TIMEOUT)
@@ -494,9 +536,6 @@ static int refuse(const struct http_client *self, const struct http_request *req
                   const struct http_answer *answer, struct err *err)
 {
     owned_json *problem = json_in_parse(buf_str(&answer->body), answer->body.len, NULL);
-    if (request->feature != NULL && strcmp(json_in_str(problem, "code", ""), "not-found") == 0)
-        return err_set(err, ERR_INVALID, "%.200s is too old for %s; nothing was changed", self->url,
-                       request->feature);
     const char *token = getenv("TESTMESH_TOKEN");
     struct advice_refusal refusal = {
         .url = self->url, .status = answer->status, .problem = problem};

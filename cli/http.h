@@ -34,7 +34,6 @@ struct http_request {
     const struct http_part *parts; /* a body; NULL: none */
     const char *json;              /* a body, too; NULL: none */
     const struct buf *table;       /* a body of CSV in any encoding, for POST; NULL: none */
-    const char *feature;           /* what an older node lacks if it has no such route; or NULL */
     const char *token;             /* the operator's, in place of $TESTMESH_TOKEN; NULL: none */
     const char *if_none_match;     /* an ETag; NULL or "": none */
     uint32_t timeout_ms;           /* without any byte moving; 0: 30 s */
@@ -61,6 +60,10 @@ struct http_client;
 struct http_client *http_open(const char *urls, struct err *err) ERR_CHECKED;
 void http_close(struct http_client *self_owned);
 
+/* As http_open(), and the first request is preceded by http_check_node(). All commands use this,
+ * except those that an operator needs for an upgrade. */
+struct http_client *http_open_checked(const char *urls, struct err *err) ERR_CHECKED;
+
 /* Another one for the same URLs, for requests while one is under way. Returns owned. */
 struct http_client *http_again(const struct http_client *self);
 
@@ -77,14 +80,18 @@ void http_on_tick(struct http_client *self, http_tick_fn *tick, void *arg);
 
 /* Sends, and fills `out` (zeroed or used before; http_answer_fini() in the end) with whatever
  * status came. Errors: ERR_UNAVAILABLE when nobody answers there, ERR_TIMEOUT, ERR_CANCELLED by the
- * tick, ERR_TOO_LARGE, ERR_IO. */
+ * tick, ERR_TOO_LARGE, ERR_IO, and those of http_check_node(). */
 int http_send(struct http_client *self, const struct http_request *request, struct http_answer *out,
               struct err *err) ERR_CHECKED;
 
-/* Prepares a submission: finds a node that responds, and gives the request a random key if /ping
- * says that the mesh can safely receive a request twice. Errors: those of http_send(). */
-int http_give_key(struct http_client *self, struct http_request *request,
-                  struct err *err) ERR_CHECKED;
+/* Finds a node that responds to /ping, and checks its version. `out` gets the response. If that is
+ * a 429 or 5xx, as from a reverse proxy without a node, the check is still due: http_send() then
+ * returns this response instead of sending its request. Errors: those of the transport, as in
+ * http_send(); ERR_INVALID if the node's major and minor version are older than the client's. */
+int http_check_node(struct http_client *self, struct http_answer *out, struct err *err) ERR_CHECKED;
+
+/* Gives a submission a random key, with which the mesh can safely receive it twice. */
+void http_give_key(struct http_request *request);
 
 /* As http_send(), and a status of 400 or more becomes an error with the words of its problem
  * document. While the node is catching up, the request is repeated for up to a minute, at the next

@@ -79,7 +79,6 @@ int instructor_pack(struct instructor *self, const char *tests, const struct opt
     if (rc != 0)
         return rc;
     self->announces_solution = solution->count == 0 && self->solution.form != SOLUTION_NOT_SENT;
-    upload->names_solution = self->solution.named_by != NULL;
     for (size_t i = 0; i < self->solution.paths.count; i++) { /* omit a symlink and its target */
         opt_list_add(&self->solution_paths, self->solution.paths.items[i]);
         add_real_path(&self->solution_paths, self->solution.paths.items[i]);

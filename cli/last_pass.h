@@ -6,7 +6,7 @@
 #include "cli/result.h"
 
 /* Asks the node, and appends a section for each of the first failed repositories. Appends nothing
- * for one that has not passed before, or if the node is of an earlier release. */
+ * for one that has not passed before. */
 void last_pass_put(struct http_client *http, const struct result *result, struct buf *out);
 
 #endif

@@ -89,7 +89,7 @@ int leave_follow(struct http_client *http, const char *token)
         return verb_fail(&err);
     if (answer.status != 202)
         return print_outcome(&progress);
-    /* A worker has no files to hand over, and an earlier release reports no progress. */
+    /* A worker has no files to hand over, and so reports no progress. */
     puts("the node leaves the mesh and stops when its running modules have finished");
     return CLI_PASSED;
 }

@@ -9,7 +9,6 @@
 #include "proto/base/buf.h"
 #include "proto/base/json.h"
 
-#define POINTS_FEATURE    "criteria and points, which need release 0.8.0"
 #define POINTS_TESTS_MARK "tests' mark" /* the label of a mark that ignores points by hand */
 
 /* Returns whether a student, an evaluation or an assignment has criteria. `object` may be NULL. */

@@ -27,10 +27,9 @@ enum match {
     MATCH_ID
 };
 
-/* An earlier release lists only the repository's name. */
 static const char *find_url(const json_t *item)
 {
-    return json_in_str(json_object_get(item, "git"), "url", json_in_str(item, "repository", ""));
+    return json_in_str(json_object_get(item, "git"), "url", "");
 }
 
 static bool ends_in_segments(const char *url, const char *text)
@@ -117,8 +116,8 @@ const char *resolve_in_list(const json_t *items, const char *text, struct err *e
     return json_in_str(best, "id", NULL);
 }
 
-/* Adds the node's assignments to `candidates`. A 4xx response is no error: an earlier release has
- * no assignments, and not every token may list them. */
+/* Adds the node's assignments to `candidates`. A 4xx response is no error: not every token may
+ * list them. */
 static int add_assignments(struct http_client *http, json_t *candidates, struct err *err)
 {
     owned_answer answer = {0};
@@ -210,10 +209,7 @@ char *resolve_assignment(struct http_client *http, const char *text, struct err 
     owned_json *list = client_get_json(http, "/assignments", err);
     const char *id =
         list != NULL ? resolve_in_list(json_object_get(list, "items"), text, err) : NULL;
-    if (id == NULL && err->code == ERR_NOT_FOUND && list == NULL)
-        err_set(err, ERR_INVALID, "%s has no assignments: it runs an older version of testmesh",
-                http_url(http));
-    else if (id == NULL && err->code == ERR_NOT_FOUND)
+    if (id == NULL && list != NULL && err->code == ERR_NOT_FOUND)
         err_set(err, ERR_NOT_FOUND,
                 "%.60s: no assignment has such an id or name (`testmesh assignment ls` lists them)",
                 text);

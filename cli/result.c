@@ -306,7 +306,7 @@ static int read_info(struct result *self, const json_t *root, struct err *err)
     self->has_mean_nota = json_is_number(json_object_get(info, "mean_nota"));
     self->mean_nota = json_in_real(info, "mean_nota", 0);
     self->eval_time_s = json_in_real(info, "eval_time", 0);
-    self->scale = json_in_real(info, "scale", RESULT_SCALE); /* older nodes send no scale */
+    self->scale = json_in_real(info, "scale", RESULT_SCALE);
     if (self->scale < 1 || self->scale > RESULT_SCALE_MAX)
         return reject_field(&location, "scale", "a maximum mark", err);
     return 0;
@@ -326,7 +326,7 @@ static int read_root(struct result *self, const json_t *root, struct err *err)
     self->step = json_in_str(root, "step", NULL);
     const json_t *wait = json_object_get(root, "wait");
     self->wait = json_in_str(wait, "message", NULL);
-    self->wait_code = json_in_str(wait, "code", message_code(message_identify(NULL, self->wait)));
+    self->wait_code = json_in_str(wait, "code", "");
     self->preparation = json_in_str(json_object_get(root, "preparation"), "message", NULL);
     self->is_slow =
         self->preparation && json_object_get(json_object_get(root, "preparation"), "node");

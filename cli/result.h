@@ -85,7 +85,7 @@ struct result {
     json_t *labels;          /* maps project names to the names to display */
     const char *withheld;    /* why nobody has a mark, or NULL; part of `json` */
     const char *wait;        /* a line that says why nothing runs, or NULL; part of `json` */
-    const char *wait_code;   /* its code (messages.tbl), or NULL; static or part of `json` */
+    const char *wait_code;   /* its code (messages.tbl), or ""; part of `json` */
     const char *step;        /* of a preparation, such as "installing", or NULL; part of `json` */
     const char *preparation; /* a line that says more than `step`, or NULL; part of `json` */
     bool is_slow;            /* `preparation` tells of a slow step or import */

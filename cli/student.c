@@ -25,10 +25,7 @@ struct entries {
     size_t count, capacity;
 };
 
-const char *student_label(const json_t *student)
-{
-    return json_in_str(student, "label", json_in_str(student, "name", ""));
-}
+const char *student_label(const json_t *student) { return json_in_str(student, "label", ""); }
 
 static struct entry *add_entry(struct entries *self, const json_t *student, const json_t *person)
 {
@@ -78,8 +75,7 @@ static const json_t *resolve_ambiguity(const struct entries *entries, const stru
         buf_puts(&list, count > 1 ? "; " : "");
         text_safe(json_in_str(student, "id", ""), NAME_SHOWN, &list);
         buf_puts(&list, " for ");
-        bool is_unique = json_object_get(student, "label") != NULL || *person->email == '\0';
-        text_safe(is_unique ? student_label(student) : person->email, NAME_SHOWN, &list);
+        text_safe(student_label(student), NAME_SHOWN, &list);
     }
     if (count == 1)
         return student;

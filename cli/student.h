@@ -11,7 +11,7 @@
 const json_t *assignment_find_student(const json_t *assignment, const char *text,
                                       struct err *err) ERR_CHECKED;
 
-/* Returns the student's unique label, or the name if an earlier release sent none. Borrowed. */
+/* Returns the student's unique label, borrowed. */
 const char *student_label(const json_t *student);
 
 #endif

@@ -25,8 +25,7 @@ static bool is_node_reachable(struct http_client *http)
 {
     struct err err = ERR_INIT;
     owned_answer answer = {0};
-    struct http_request request = {.path = "/ping"};
-    return http_send(http, &request, &answer, &err) == 0 || err.code != ERR_UNAVAILABLE;
+    return http_check_node(http, &answer, &err) != ERR_UNAVAILABLE;
 }
 
 /* Returns whether a folder has content. Its existence is not enough, since a system package may
@@ -108,7 +107,7 @@ static void close_at_exit(void)
 struct http_client *temporary_node_open(struct temporary_node *self, const char *url,
                                         struct err *err)
 {
-    struct http_client *http = http_open(url, err);
+    struct http_client *http = http_open_checked(url, err);
     if (http == NULL || self->use == TEMPORARY_NODE_NEVER || strcmp(url, DEFAULT_NODE_URL) != 0 ||
         self->data_dir == NULL)
         return http;

@@ -33,8 +33,8 @@ struct temporary_node {
     int lock_fd; /* locks the "-run" folder `data`, or is -1; valid once `data` is set */
 };
 
-/* Returns an owned HTTP client for `url`, or NULL. If `url` is the default address and no node
- * responds there, starts a temporary node and returns a client for that one.
+/* Returns http_open_checked() for `url`, owned, or NULL. If `url` is the default address and no
+ * node responds there, starts a temporary node and returns a client for that one.
  *
  * TEMPORARY_NODE_READS and _RESUMES start a node only if `testmesh run` has stored evaluations and
  * the user cannot mean others: no node is named, and none has used `data_dir`. All uses but _CHECKS

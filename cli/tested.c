@@ -13,8 +13,8 @@ char *tested_repository(const json_t *subject)
 {
     const json_t *git = json_object_get(subject, "git");
     const char *owner = json_in_str(git, "owner", "");
-    if (git == NULL) /* An earlier release gives only the name. */
-        return str_dup_or_null(json_in_str(subject, "repository", NULL));
+    if (git == NULL)
+        return NULL;
     return mem_printf("%s%s%s", owner, *owner ? "/" : "", json_in_str(git, "name", ""));
 }
 

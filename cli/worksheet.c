@@ -127,22 +127,6 @@ static void print_warnings(const json_t *report, const json_t *document)
     }
 }
 
-/* Refuses options that a node of an earlier release would silently ignore. Such a node's report
- * lacks "changed". */
-static int check_release(const struct worksheet_options *self, const json_t *report,
-                         struct err *err)
-{
-    if (json_object_get(report, "changed") != NULL)
-        return 0;
-    if (self->keeps_marks || self->groups != NULL)
-        return err_set(err, ERR_INVALID, "this node is too old for %s",
-                       self->keeps_marks ? "--keep-marks" : "--groups");
-    fputs("warning: this node is old: it replaces existing marks without listing them, also EX and "
-          "locked ones, and feedback has the worksheet's maximum only with --out-of\n",
-          stderr);
-    return 0;
-}
-
 /* ---- the worksheet --------------------------------------------------------------------------- */
 
 /* The files are read once, so that the report, the result and the copy are of the same bytes. */
@@ -213,7 +197,7 @@ static int fill_worksheet(struct http_client *http, const struct worksheet_optio
     if (post_worksheet(http, self, inputs, "1", &answer, err) != 0)
         return err->code;
     owned_json *report = json_in_parse(buf_str(&answer.body), answer.body.len, err);
-    if (report == NULL || check_release(self, report, err) != 0)
+    if (report == NULL)
         return err->code;
     print_warnings(report, self->document);
     if (json_in_int(report, "filled", 0) == 0) {

@@ -238,8 +238,7 @@ static int edit_project(struct http_client *http, const char *id, const struct a
     http_escape(project, "", &path);
     const struct http_request request = {.method = self->undo ? "DELETE" : "PUT",
                                          .path = buf_str(&path),
-                                         .json = self->undo ? NULL : buf_str(body),
-                                         .feature = self->points.count > 0 ? POINTS_FEATURE : NULL};
+                                         .json = self->undo ? NULL : buf_str(body)};
     return send_edit(http, id, request, self->is_dry_run, err);
 }
 
@@ -256,8 +255,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
         resolve_for_edit(http, &self->shared, operands->items[0], self->is_dry_run, &err);
     if (id == NULL)
         return verb_fail(&err);
-    const struct http_request upload = {
-        .method = "POST", .path = "/points", .table = &body, .feature = POINTS_FEATURE};
+    const struct http_request upload = {.method = "POST", .path = "/points", .table = &body};
     int rc = self->from != NULL ? send_edit(http, id, upload, self->is_dry_run, &err)
                                 : edit_project(http, id, self, operands->items[1], &body, &err);
     return rc != 0 ? verb_fail(&err) : CLI_PASSED;

@@ -196,19 +196,11 @@ static int preview_edit(const struct invocation *self, struct http_request reque
     return edit_preview(self->http, json_in_str(self->assignment, "id", ""), request, err);
 }
 
-static void print_changes(const json_t *response)
-{
-    edit_print(response);
-    if (json_object_get(response, "changes") == NULL)
-        (void)fputs("note: this node runs an earlier release, and does not report changed marks\n",
-                    stderr);
-}
-
 /* Sends an edit, or its dry run, and prints the effects. */
 static int send_edit(struct invocation *self, struct http_request request, struct err *err)
 {
     owned_buf out = BUF_INIT;
-    void (*print)(const json_t *) = self->assignment != NULL ? print_changes : edit_print_notes;
+    void (*print)(const json_t *) = self->assignment != NULL ? edit_print : edit_print_notes;
     if (self->options->is_dry_run)
         return preview_edit(self, request, err);
     if (request_assignment(self, request, err) != 0)
@@ -225,8 +217,8 @@ static int post_form(struct invocation *self, const char *path, const struct htt
     struct http_request request = {
         .method = "POST", .path = path, .parts = parts, .timeout_ms = CLIENT_UPLOAD_STALL_MS};
     bool has_tests = *path == '\0' || strcmp(path, "/tests") == 0;
-    if (has_tests && !self->options->is_dry_run && http_give_key(self->http, &request, err) != 0)
-        return err->code;
+    if (has_tests && !self->options->is_dry_run)
+        http_give_key(&request);
     return send_edit(self, request, err);
 }
 
@@ -266,27 +258,14 @@ static int set_time(const struct invocation *self, json_t *object, const char *k
     return 0;
 }
 
-/* Refuses `feature` if the node is too old for it, which shows in the lack of the field
- * "attempt_rules". That node's own error would blame the request. */
-static int require_node_feature(const struct invocation *self, const char *feature, struct err *err)
-{
-    if (self->assignment == NULL || json_object_get(self->assignment, "attempt_rules") != NULL)
-        return 0;
-    return err_set(err, ERR_INVALID, "%.200s is too old for %s; nothing was changed",
-                   http_url(self->http), feature);
-}
-
 /* Sets the time at which hand-ins close. "now" is sent as a word, so that the node's clock
  * decides. */
 static int set_closes(const struct invocation *self, json_t *settings, const char *text,
                       struct err *err)
 {
-    if (text == NULL)
-        return 0;
-    if (require_node_feature(self, "closing hand-ins", err) != 0)
-        return err->code;
-    return strcmp(text, "now") == 0 ? set_text(settings, "closes", text, err)
-                                    : set_time(self, settings, "closes", text, err);
+    bool is_now = text != NULL && strcmp(text, "now") == 0;
+    return is_now ? set_text(settings, "closes", text, err)
+                  : set_time(self, settings, "closes", text, err);
 }
 
 /* Sets `key` to the number in `text`, which may end with "%". Any other text is sent as a string,
@@ -309,8 +288,6 @@ static int set_rules(const struct invocation *self, json_t *settings, struct err
         set_text(settings, "time_zone", options->time_zone, err) != 0 ||
         set_time(self, settings, "deadline", options->deadline, err) != 0 ||
         set_closes(self, settings, options->closes, err) != 0 ||
-        (options->attempt_rules != NULL &&
-         require_node_feature(self, "--attempt-rules", err) != 0) ||
         set_number(settings, "attempt_rules", options->attempt_rules, err) != 0 ||
         set_number(settings, "late", options->late, err) != 0 ||
         set_number(settings, "attempts", options->attempts, err) != 0)
@@ -578,7 +555,7 @@ static int change_student(struct invocation *self, const json_t *change, outcome
     buf_putc(&line, '\n');
     verb_print(&line);
     if (json_object_get(change, "revoke") == NULL) /* scripts read the link from the last line */
-        print_changes(response);
+        edit_print(response);
     else
         client_warn_notes(response);
     return 0;
@@ -623,8 +600,7 @@ static int change_attempt(struct invocation *self, const char *action, outcome_f
                           struct err *err)
 {
     owned_json *change = json_object();
-    if (require_node_feature(self, action, err) != 0 ||
-        set_number(change, action, self->operands[1], err) != 0)
+    if (set_number(change, action, self->operands[1], err) != 0)
         return err->code;
     return change_student(self, change, put_outcome, err);
 }
@@ -817,7 +793,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     (void)parts;
     struct err err = ERR_INIT;
     struct invocation invocation = {.options = options, .exit_code = CLI_PASSED};
-    owned_http *http = invocation.http = http_open(invocation.options->shared.node, &err);
+    owned_http *http = invocation.http = http_open_checked(invocation.options->shared.node, &err);
     int rc = http != NULL ? run_command(&invocation, operands, &err) : err.code;
     json_decref(invocation.assignment);
     return rc != 0 ? verb_fail(&err) : invocation.exit_code;

@@ -113,8 +113,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
         return show_criteria(http, id, self->shared.json, &err) != 0 ? verb_fail(&err) : CLI_PASSED;
     const struct http_request request = {.method = has_list ? "PUT" : "DELETE",
                                          .path = "/criteria",
-                                         .json = has_list ? buf_str(&body) : NULL,
-                                         .feature = POINTS_FEATURE};
+                                         .json = has_list ? buf_str(&body) : NULL};
     if (self->is_dry_run)
         return edit_preview(http, id, request, &err) != 0 ? verb_fail(&err) : CLI_PASSED;
     owned_json *response = edit_send(http, id, request, &err);

@@ -68,7 +68,7 @@ static void put_args(const struct opt_list *operands, struct buf *out)
 static json_t *request_execution(const struct exec_options *options, const struct buf *source,
                                  const struct opt_list *operands, struct err *err)
 {
-    owned_http *http = http_open(options->shared.node, err);
+    owned_http *http = http_open_checked(options->shared.node, err);
     owned_answer answer = {0};
     owned_buf input = BUF_INIT;
     owned_buf args = BUF_INIT;

@@ -202,8 +202,7 @@ static int export_format(struct http_client *http, const char *id,
      * would take it for data. */
     bool needs_bom = self->format <= FORMAT_POINTS && file != NULL && strcmp(file, "-") != 0;
     worksheet_add_query(&path, "bom", needs_bom ? "1" : NULL);
-    const struct http_request request = {
-        .path = buf_str(&path), .feature = self->format == FORMAT_POINTS ? POINTS_FEATURE : NULL};
+    const struct http_request request = {.path = buf_str(&path)};
     int rc = http_expect(http, &request, &answer, err);
     client_note_missing(&answer);
     if (rc == 0 && self->format == FORMAT_MOODLE)

@@ -70,7 +70,6 @@ static int ask_again(struct http_client *http, const struct http_request *reques
     return err->code;
 }
 
-/* An earlier release answers with the whole log, once the module has ended. */
 static int follow(struct http_client *http, const char *path, struct err *err)
 {
     int64_t from = 0;
@@ -83,11 +82,9 @@ static int follow(struct http_client *http, const char *path, struct err *err)
             (!is_known || ask_again(http, &request, &answer, err) != 0))
             return err->code;
         is_known = true;
-        owned_json *piece = json_in_parse(buf_str(&answer.body), answer.body.len, NULL);
-        if (json_object_get(piece, "next") == NULL) {
-            verb_print_safe(&answer.body);
-            return 0;
-        }
+        owned_json *piece = json_in_parse(buf_str(&answer.body), answer.body.len, err);
+        if (piece == NULL)
+            return err->code;
         if (from > 0 && json_in_int(piece, "next", 0) > 0 && json_in_int(piece, "from", 0) == 0)
             fputs("\ntestmesh: the module runs again, from its start\n", stderr);
         int64_t next = print_piece(piece);

@@ -86,8 +86,7 @@ static void warn_of_node(json_t *warnings, const json_t *node)
              "lasts, see its log");
     if (strcmp(state, "incompatible") == 0)
         warn(warnings, name_of(node),
-             " uses another version of the protocol: it gets no work until one of the two nodes is "
-             "upgraded");
+             " uses another version of the protocol: upgrade all nodes to the same release");
     if (strcmp(state, "repairing") == 0)
         warn(warnings, name_of(node),
              " is repairing its store: it copies lost records from other nodes");

@@ -122,9 +122,8 @@ static int find_module(struct repro *self, bool *is_instructors, struct err *err
     owned_json *document = client_get_json(self->http, buf_str(&path), err);
     if (document == NULL)
         return err->code;
-    /* The node resolves the name and returns only that project; an earlier release may not. */
+    /* The node resolves the name and returns only that project. */
     void *found = json_object_iter(json_object_get(document, "projects"));
-    bool is_found = json_in_str(json_object_iter_value(found), "display_name", NULL) != NULL;
     warn_of_services(json_object_iter_value(found));
     const char *unset = json_in_str(json_object_iter_value(found), "recipe_lacks", NULL);
     self->has_named_unset = unset != NULL;
@@ -135,8 +134,8 @@ static int find_module(struct repro *self, bool *is_instructors, struct err *err
         fputs("testmesh: note: this was a mirrored run, and run.sh lacks the caller's sent "
               "packages, import path and selection of tests; see pytest's option --mesh-replay\n",
               stderr);
-    const json_t *modules = json_object_get(json_object_get(document, "module_results"),
-                                            is_found ? json_object_iter_key(found) : self->project);
+    const json_t *modules =
+        json_object_get(json_object_get(document, "module_results"), json_object_iter_key(found));
     const json_t *module = json_object_get(modules, self->module);
     *is_instructors = json_in_bool(module, "given", false);
     self->keeps_own_tests = json_in_bool(document, "keeps_own_tests", false);
@@ -219,9 +218,9 @@ static int take_recipe_row(void *arg, const struct ini_row *row, struct err *err
     return 0;
 }
 
-/* Releases before 0.4.0 name the variables that a recipe cannot set only in the comments of its
- * last section, [env]. */
-static void warn_of_released_comments(const char *recipe)
+/* Results stored before 0.4.0 name the variables that a recipe cannot set only in the comments of
+ * its last section, [env]. */
+static void warn_of_recipe_comments(const char *recipe)
 {
     const char *at = strstr(recipe, "\n[env]\n");
     while (at != NULL && (at = strstr(at, "\n# ")) != NULL) {
@@ -240,7 +239,7 @@ static int put_variables(const struct repro *self, struct buf *out, struct err *
         return err->code;
     ini_read_all(buf_str(&recipe), take_recipe_row, out);
     if (!self->has_named_unset)
-        warn_of_released_comments(buf_str(&recipe));
+        warn_of_recipe_comments(buf_str(&recipe));
     return 0;
 }
 

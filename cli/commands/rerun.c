@@ -131,7 +131,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     owned_buf request = BUF_INIT;
     put_request(self, &request);
     owned_http *http =
-        self->wait ? verb_connect(&self->shared, &err) : http_open(self->shared.node, &err);
+        self->wait ? verb_connect(&self->shared, &err) : http_open_checked(self->shared.node, &err);
     owned_mem char *id = resolve_evaluation(http, &self->shared, operands->items[0], &err);
     struct client_upload upload = {.rerun_of = id, .options = buf_str(&request)};
     char *changed = self->changed;

@@ -527,7 +527,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     if (collect(&sources, self, operands, &err) != 0)
         return verb_fail(&err);
     owned_http *http =
-        self->wait ? verb_connect(&self->shared, &err) : http_open(self->shared.node, &err);
+        self->wait ? verb_connect(&self->shared, &err) : http_open_checked(self->shared.node, &err);
     if (http == NULL)
         return verb_fail(&err);
     warn_of_token(&sources.repositories, http);

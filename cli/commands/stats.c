@@ -42,8 +42,6 @@ static void put_counts(const json_t *stats, const char *part, struct buf *out)
 {
     const char *key, *separator = ": ";
     json_t *count, *counts = json_object_get(stats, part);
-    if (counts == NULL) /* an earlier release */
-        return;
     buf_puts(out, part);
     json_object_foreach(counts, key, count)
     {

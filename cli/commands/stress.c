@@ -135,7 +135,8 @@ static int submit_request(struct http_client *http, const char *body, char **id,
 {
     owned_answer answer = {0};
     struct http_request request = {.method = "POST", .path = "/stress", .json = body};
-    if (http_give_key(http, &request, err) || http_expect(http, &request, &answer, err))
+    http_give_key(&request);
+    if (http_expect(http, &request, &answer, err))
         return err->code;
     owned_json *accepted = json_in_parse(buf_str(&answer.body), answer.body.len, err);
     const char *given = json_in_str(accepted, "id", NULL);
@@ -226,7 +227,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     (void)parts;
     const struct stress_options *self = options;
     struct err err = ERR_INIT;
-    owned_http *http = http_open(self->shared.node, &err);
+    owned_http *http = http_open_checked(self->shared.node, &err);
     owned_buf body = BUF_INIT;
     owned_mem char *id = NULL;
     if (http == NULL || put_request(self, operands, &body, &err) ||

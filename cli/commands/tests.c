@@ -200,8 +200,7 @@ static bool take_item(void *arg, const json_t *item)
     return true;
 }
 
-/* Returns the name of the project that the user means, owned. A node of an earlier release knows
- * exact names only, and does not refuse an unknown one. */
+/* Returns the name of the project that the user means, owned. */
 static char *find_project(struct http_client *http, const char *id, const char *text,
                           struct err *err)
 {
@@ -214,11 +213,8 @@ static char *find_project(struct http_client *http, const char *id, const char *
     owned_json *document = client_get_json(http, buf_str(&path), err);
     if (document == NULL)
         return NULL;
-    json_t *projects = json_object_get(document, "projects");
-    void *first = json_object_iter(projects);
-    if (json_object_get(projects, wanted) != NULL)
-        return mem_strdup(wanted);
-    if (json_in_str(json_object_iter_value(first), "display_name", NULL) != NULL)
+    void *first = json_object_iter(json_object_get(document, "projects"));
+    if (first != NULL)
         return mem_strdup(json_object_iter_key(first));
     err_set(err, ERR_NOT_FOUND, "evaluation %s has no project \"%.200s\"", id, wanted);
     return NULL;

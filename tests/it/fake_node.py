@@ -63,7 +63,7 @@ class FakeNode:
     """Serves `documents` one after the other, the last one for ever. Other paths come from `answers`:
     path without query -> (status, body) with a body of bytes or something for JSON."""
 
-    def __init__(self, documents=(), answers=None, tests=()):
+    def __init__(self, documents=(), answers=None, tests=(), version="99.0.0"):
         self.documents = list(documents)
         self.answers = dict(answers or {})
         self.tests = list(tests)
@@ -112,7 +112,7 @@ class FakeNode:
                                     for key in ("project", "module", "outcome") if key in query)]
                     return self.reply(200, {"items": found, "next": None})
                 if url.path == "/ping":
-                    return self.reply(200, {"status": "ok"})
+                    return self.reply(200, {"status": "ok", "version": version})
                 if url.path.endswith("/matrix"):
                     return self.reply(200, matrix(fake.tests))
                 if url.path in ("/evaluation", "/assignments"):

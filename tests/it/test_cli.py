@@ -360,12 +360,17 @@ def test_a_refusal_names_the_flag(code: str, detail: str, said: str) -> None:
         assert said in client("ls", node=node).stderr
 
 
-@pytest.mark.parametrize("is_older", [False, True])
-def test_no_problem_is_explained_in_terms_of_http(is_older: bool) -> None:
+@pytest.mark.parametrize("hint, is_shown", [("Shorten the path.", True), ("GET /openapi.json lists them.", False)])
+def test_a_hint_of_nginx_is_shown_unless_it_is_about_http(hint: str, is_shown: bool) -> None:
+    with FakeNode(answers={"/evaluation": (400, {"detail": "refused", "hint": hint})}) as node:
+        assert (hint in client("ls", node=node).stderr) == is_shown
+
+
+def test_no_problem_is_explained_in_terms_of_http() -> None:
     rows = re.findall(r'^PROBLEM\("(.*?)", (\d+), ".*?", (?:NULL|"(.*?)"(, ".*")?)\)$',
                       pathlib.Path(ROOT, "node/http/problems.tbl").read_text(encoding="utf-8"), re.M)
     answers = {f"/{kind}/{number}": (int(status), {"code": code, "detail": "refused", "hint": hint or None,
-                                                   "advice": None if is_older else advice[3:-1] if advice else hint})
+                                                   "advice": advice[3:-1] if advice else hint})
                for number, (code, status, hint, advice) in enumerate(rows, 1) for kind in ("evaluation", "stress")}
     with FakeNode(answers=answers) as node:
         node.server.RequestHandlerClass.disable_nagle_algorithm = True
@@ -538,8 +543,8 @@ def test_rm_takes_whole_ids():
         some = client("rm", "42", "43", "44", node=node)
     assert some.stdout == "deleted 42\ndeleted 44\n"
     assert some.returncode == 4 and "no such evaluation" in some.stderr
-    assert {request[0] for request in node.requests} == {"DELETE"}
-    assert all(request[2] == {"purge": "1"} for request in node.requests)
+    assert {request[0] for request in node.requests[1:]} == {"DELETE"}  # after /ping
+    assert all(request[2] == {"purge": "1"} for request in node.requests[1:])
 
 
 def noticed(notes, **more):
@@ -645,7 +650,7 @@ def test_a_pasted_link_names_the_node_and_the_evaluation() -> None:
     shown = document(GOOD, name="week 3", submitted_at="2026-11-21T14:07:00.123Z")
     with FakeNode([shown], listed(("43", "newer"))) as node:
         done = client("show", "--node", node.url + "/run/42/calc", TZ="UTC")
-        assert {row[1] for row in node.requests} == {"/evaluation/42"}
+        assert {row[1] for row in node.requests} == {"/ping", "/evaluation/42"}
         assert "newer" in client("ls", "--node", node.url + "/run/42").stdout
     assert (done.returncode, done.stderr) == (0, 'using the linked evaluation "week 3" of 2026-11-21 14:07\n')
 

@@ -72,20 +72,9 @@ def test_a_wrong_solution_is_not_sent(tmp_path: pathlib.Path, words: str, said: 
     assert done.returncode == 4 and said in done.stderr and not node.requests
 
 
-@pytest.mark.parametrize("more", [{}, {"warnings": [], "remarks": [{"why": 'unknown form field "solution"; known'}]}])
-def test_a_node_that_ignores_the_solution_is_an_error(tmp_path: pathlib.Path, more: dict[str, object]) -> None:
-    with FakeNode([document(GOOD, **more)]) as node:
-        done = client(node, tmp_path, "run https://git.invalid/ana/calc --tests hw --solution hw/calc.py --no-wait")
-    assert done.returncode == 4 and "ignores the solution" in done.stderr and not done.stdout
-    assert sent(node, "solution") == "calc.py" and deletions(node) == [("/evaluation/42", {"purge": "1"})]
-
-
 def test_a_check_leaves_no_evaluation(tmp_path: pathlib.Path) -> None:
     report = {"ok": False, "empty": {"nota": 20}, "problems": ["too easy"], "warnings": [{"why": "odd"}]}
     with FakeNode([document({})], {"/evaluation/42/check": (200, report)}) as node:
         done = client(node, tmp_path, "check hw")
     assert done.returncode == 1 and done.stdout.startswith("warning: odd\n") and done.stdout.endswith("  too easy\n")
     assert set(node.parts) == {"tests", "options"} and deletions(node) == [("/evaluation/42", {"purge": "1"})]
-    with FakeNode(answers={"/check": (404, {"detail": "no such route"})}) as node:
-        done = client(node, tmp_path, "check hw")
-    assert done.returncode == 4 and "older version" in done.stderr

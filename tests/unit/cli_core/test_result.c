@@ -184,29 +184,11 @@ static void a_fetch_is_told(void **unused)
     assert_non_null(strstr(err.text, "projects.b.fetch.phase is not a text"));
 }
 
-static const char *read_wait_code(const char *wait)
-{
-    owned_mem char *status = mem_printf("submitted\",\"wait\":{%s},\"name\":\"x", wait);
-    assert_int_equal(given(status, "0", MODULE("failed", 1, 2, 0)), 0);
-    return result.wait_code;
-}
-
-static void a_wait_is_known_by_its_code_or_an_older_node_s_text(void **unused)
-{
-    (void)unused;
-    assert_string_equal(read_wait_code("\"code\":\"new\",\"message\":\"waiting for a slot: x\""),
-                        "new");
-    assert_string_equal(read_wait_code("\"message\":\"waiting for a slot: 1 of 1 is busy\""),
-                        "awaits-slot");
-    assert_null(read_wait_code("\"message\":\"other words\""));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_document_is_read_by_project, forget),
         cmocka_unit_test_teardown(how_a_program_ends, forget),
-        cmocka_unit_test_teardown(a_wait_is_known_by_its_code_or_an_older_node_s_text, forget),
         cmocka_unit_test_teardown(what_makes_no_sense_names_its_place, forget),
         cmocka_unit_test_teardown(the_table_tells_marks_and_reasons, forget),
         cmocka_unit_test(of_a_long_message_the_first_lines_are_shown),
