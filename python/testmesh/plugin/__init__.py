@@ -26,7 +26,8 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
     group.addoption("--mesh", nargs="?", const="", metavar="URL",
                     help="run the tests on the mesh of this node; without a URL on that of $TESTMESH_NODE")
     group.addoption("--mesh-or-local", action="store_true",
-                    help="like --mesh, but run the tests here if no node responds")
+                    help="like --mesh, but run the tests here if no node responds, or if the node is older than this "
+                         "plugin")
     group.addoption("--mesh-mode", choices=("mirror", "detect"),
                     help="mirror: use the packages and tests of this environment, or fail; "
                          "detect: let the mesh find them in the project's files")
@@ -152,7 +153,7 @@ def pytest_load_initial_conftests(early_config: pytest.Config, parser: pytest.Pa
         node = client.Node(options.mesh or os.environ.get("TESTMESH_NODE") or client.DEFAULT_URL)
         node.ping()
     except (client.NoNode, client.Refused) as error:
-        if isinstance(error, client.Refused) or not options.mesh_or_local:
+        if not (options.mesh_or_local and isinstance(error, (client.NoNode, client.OlderNode))):
             raise pytest.UsageError(f"--mesh: {error}") from None
         warn_of_local_run(early_config, original_args, [f"{error}: the tests run here"])
         type(early_config)._validate_plugins(early_config)

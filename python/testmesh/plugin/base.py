@@ -30,7 +30,7 @@ class Base(NamedTuple):
 
 
 def fetch_listing(node: Node, evaluation: str) -> Base | None:
-    """Returns None if the evaluation's files are deleted or have no listing, or if the node is too old to list them."""
+    """Returns None if the evaluation's files are deleted or have no listing."""
     project = tree.ZIP_NAME.removesuffix(".zip")
     try:
         files = node.request("GET", f"/evaluation/{evaluation}/sources/{project}?part=listing")["files"]

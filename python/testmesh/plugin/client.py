@@ -15,6 +15,7 @@ import http.client
 import ipaddress
 import json
 import os
+import re
 import socket
 import ssl
 import time
@@ -26,6 +27,7 @@ from typing import IO, Any, Callable, Iterator
 
 from testmesh.plugin.signals import interruptible, once
 
+VERSION = "0.9.0"  # as in CMakeLists.txt; the plugin also runs without the metadata of a package
 DEFAULT_URL = "http://127.0.0.1:5001"
 CONNECT_S = 5
 READ_TIMEOUT_S = 30  # an idle event stream sends a comment every 15 s
@@ -39,7 +41,6 @@ OUTAGE_RETRY_S = 60  # how long the nodes may be unreachable while tests run
 TOKEN_SPACE = " \t\r\n"
 CHUNK_BYTES = 1 << 16
 GATEWAY_ERRORS = (502, 503, 504)  # a reverse proxy sends these if its node is down
-LOST_BY_GATEWAY = (502, 504)  # its node may have accepted the request
 REDIRECTS = range(300, 400)
 UNAUTHORIZED = 401
 UNKNOWN_ISSUER = range(18, 22)  # codes of OpenSSL's verification
@@ -66,12 +67,15 @@ class Refused(Exception):
         self.status, self.code, self.detail = status, code, detail
 
 
+class OlderNode(Refused):
+    """The node runs an older release than this plugin."""
+
+
 class Form:
     """A multipart request body with text fields and at most one zip file. It can be sent repeatedly."""
 
-    key = ""  # its Idempotency-Key, if any
-
     def __init__(self, fields: dict[str, str], file: IO[bytes] | None, name: str = "") -> None:
+        self.key = uuid.uuid4().hex  # its Idempotency-Key
         self.boundary = boundary = uuid.uuid4().hex
         self.type = f"multipart/form-data; boundary={boundary}"
         self.file = file
@@ -166,6 +170,13 @@ def parse_retry_after(retry_after: str) -> int | None:
     return max(0, round(email.utils.mktime_tz(date) - time.time())) if date else None
 
 
+def is_older(version: str) -> bool:
+    """Compares major and minor versions with the plugin's. Every release of testmesh gives its version, so a server
+    that gives none is not older: the next request shows what is wrong with it."""
+    given, own = ([int(number) for number in re.findall("[0-9]{1,9}", text)[:2]] for text in (version, VERSION))
+    return len(given) == len(own) and given < own
+
+
 def _read_refusal(error: urllib.error.HTTPError) -> Refused:
     host = urllib.parse.urlsplit(error.url).netloc
     if error.code in REDIRECTS:
@@ -191,7 +202,7 @@ class Node:
                      for address in addresses.split(",") if address.strip()] or [DEFAULT_URL]
         self.sent = 0  # bytes of request bodies
         self.bytes_received = 0
-        self.has_safe_retries = False  # the mesh can take a submission twice, says ping()
+        self.is_checked = False  # the node's version is known, and not older than the plugin's
         # These are read now, because the [env] of testmesh.ini and the project's modules may change the variables.
         self.token = os.environ.get("TESTMESH_TOKEN", "").strip(TOKEN_SPACE)
         self.proxies = proxies()
@@ -225,7 +236,6 @@ class Node:
             headers["Authorization"] = "Basic " + base64.b64encode(urllib.parse.unquote_to_bytes(user)).decode()
         if body:
             headers["Content-Type"] = body.type
-        if body and body.key:
             headers["Idempotency-Key"] = body.key
         if body and body.size:
             headers["Content-Length"] = str(body.size)
@@ -240,9 +250,7 @@ class Node:
             wait = error.headers.get("Retry-After", "")
             refused = _read_refusal(error)
             seconds = parse_retry_after(wait)
-            if body and not body.key and error.code in LOST_BY_GATEWAY:
-                raise Unanswered(str(refused)) from None
-            if seconds is not None and error.code in (429, *GATEWAY_ERRORS) and refused.code != "mesh-upgrading":
+            if seconds is not None and error.code in (429, *GATEWAY_ERRORS):
                 raise Busy(refused, seconds) from None
             if error.code in GATEWAY_ERRORS and not refused.code:
                 raise NoNode(str(refused)) from None
@@ -290,6 +298,7 @@ class Node:
             raise NoNode(f"the server at {self.name} is not a testmesh node") from None
 
     def ping(self) -> None:
+        """Finds a node that responds, and checks its version unless it is busy."""
         with contextlib.suppress(Busy):  # a busy node is reachable
             try:
                 pong = self.request("GET", "/ping", timeout=CONNECT_S if self.urls[1:] else PING_TIMEOUT_S)
@@ -297,16 +306,20 @@ class Node:
                 if not self.urls[1:]:
                     raise
                 pong = self.request("GET", "/ping", timeout=PING_TIMEOUT_S)
-            self.has_safe_retries = isinstance(pong, dict) and pong.get("safe_retries") is True
+            self.check_version(pong)
 
-    def make_key(self) -> str:
-        """Returns an Idempotency-Key for a submission, or "" if the mesh cannot take a submission twice."""
-        return uuid.uuid4().hex if self.has_safe_retries else ""
+    def check_version(self, pong: Any) -> None:
+        """`pong` is the response to /ping. Raises OlderNode."""
+        version = str(pong.get("version")) if isinstance(pong, dict) else ""
+        if is_older(version):
+            raise OlderNode(0, "", f"{self.name} runs testmesh {version}, which is older than this plugin ({VERSION})",
+                            f"upgrade the nodes, or use the plugin of testmesh {version}")
+        self.is_checked = True
 
     def request_until_answered(self, method: str, path: str, body: Form | None) -> Any:
-        """Sends a form with a key again if no response comes. A frozen node looks like a slow one, which starts anew
-        with each try, so the timeout doubles from the third try on."""
-        if not (body and body.key):
+        """Sends a form again if no response comes. A frozen node looks like a slow one, which starts anew with each
+        try, so the timeout doubles from the third try on."""
+        if not body:
             return self.request(method, path, body)
         timeout = RESEND_FIRST_S + body.size / UNPACKED_PER_S if body.size else READ_TIMEOUT_S
         for tries in range(1, RESEND_TRIES):

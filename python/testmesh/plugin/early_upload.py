@@ -3,7 +3,7 @@
 A child process sends the request, because the collection runs the project's code, which may patch sockets, or fork. The
 request stays incomplete until finish() adds the remaining files and the options, so an abandoned one stores nothing.
 The upload is repeated if the collection changes one of its files, or outlasts the node's timeout for a silent request.
-The child reads two lines of JSON, [URLs, key, files] and [files, fields]. It prints [response, bytes sent], or
+The child reads two lines of JSON, [URLs, files] and [files, fields]. It prints [response, bytes sent], or
 [null, message] if a node may have accepted the request without a response.
 """
 
@@ -49,7 +49,7 @@ class EarlyUpload:
             self.child = subprocess.Popen(
                 [sys.executable, "-I", "-c", CHILD_SCRIPT, str(Path(__file__).parents[2]), *map(str, sys.path)],
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, env=self.node.environ)
-            self._send_to_child(",".join(self.node.urls), self.node.make_key(), {name: files[name] for name in settled})
+            self._send_to_child(",".join(self.node.urls), {name: files[name] for name in settled})
 
     def finish(self, files: dict[str, str], fields: dict[str, str]) -> dict[str, Any] | None:
         """Returns the node's response. None: nothing was begun, a file has changed, or the request failed. Raises
@@ -80,10 +80,9 @@ class EarlyUpload:
 
 def send() -> None:
     """The main function of the child. A thread writes the zip into a pipe, while the request streams from it."""
-    urls, key, first = json.loads(sys.stdin.readline())
+    urls, first = json.loads(sys.stdin.readline())
     reader, writer = os.pipe()
     form = StreamedForm(os.fdopen(reader, "rb"), tempfile.TemporaryFile(), tree.ZIP_NAME)  # noqa: SIM115
-    form.key = key
 
     def list_files() -> Iterator[tuple[str, str]]:
         yield from first.items()

@@ -16,7 +16,6 @@ import http.client
 import json
 import shutil
 import time
-import unicodedata
 import urllib.parse
 from typing import IO, Any, Callable, Iterable, Iterator, NamedTuple
 
@@ -107,11 +106,6 @@ def count_failures(parts: Iterable[dict[str, Any]]) -> int:
     return sum((part.get("failed") or 0) + (part.get("errors") or 0) for part in parts)
 
 
-def lacks_exact(error: Refused) -> bool:
-    """Whether the node refused the option `exact`, as releases before 0.3.0 do."""
-    return error.code == "bad-option" and 'unknown option "exact"' in str(error)
-
-
 class Evaluation:
     """`files` maps each name in the upload to its local path. `secrets` are variables for the tests."""
 
@@ -126,7 +120,7 @@ class Evaluation:
         self.sent_files = SentFiles(config)
         self.patterns = [pattern.rpartition("/")[2] for pattern in config.getini("python_files")]
         self.id = ""
-        self.tree: str | None = None  # the node's digest of the files; older nodes report none
+        self.tree: str | None = None  # the node's digest of the files; the response to a repeated request has none
         self.has_sent_all = False
         self.cancelled = ""  # the last id that cancel() was called for
         self.early_upload = EarlyUpload(node)
@@ -138,22 +132,19 @@ class Evaluation:
 
     def start_early_upload(self) -> None:
         """Begins to upload the files that are known before submit(), unless only changes will be sent."""
-        if not self.sent_files.before and not self.named_base:
+        if self.node.is_checked and not self.sent_files.before and not self.named_base:
             self.early_upload.begin(self.files)
 
     def submit(self, options: dict[str, Any], failed: list[str] | None) -> None:
         """Uploads the files and starts the evaluation. The mesh begins with the files in `failed` and the changed test
         files. If `failed` is None, no file is preferred."""
+        if not self.node.is_checked:  # it was busy when pytest started
+            self.node.check_version(self.node.request_retrying("GET", "/ping", on_busy=self.progress.show))
         self.sent_files.scan(self.files)
         first = "" if failed is None else self._choose_first(failed)
         if first:
             options = {**options, "variables": {**options.get("variables", {}), FIRST_VARIABLE: first}}
-        try:
-            self._send_exact({**options, "exact": True})
-        except Refused as error:
-            if not lacks_exact(error):
-                raise
-            self._send_changes_or_all(options)
+        self._send_exact({**options, "exact": True})
 
     def _send_exact(self, options: dict[str, Any]) -> None:
         """Submits, and verifies the node's digest. Raises MeshFault if it differs even after a full upload."""
@@ -177,9 +168,8 @@ class Evaluation:
         return not self.tree or self.tree == listing.digest(self.sent_files.files)
 
     def remember(self, document: dict[str, Any]) -> None:
-        """Makes this evaluation the base of the next, unless an older node may have dropped or renamed a file."""
-        is_same = self.tree or (not document.get("ignored") and unicodedata.is_normalized("NFC", "/".join(self.files)))
-        self.sent_files.save(self.id if document.get("projects") and is_same else None)
+        """Makes this evaluation the base of the next."""
+        self.sent_files.save(self.id if document.get("projects") else None)
 
     def _send_changes_or_all(self, options: dict[str, Any]) -> None:
         if not (self._send_changes(options, self.sent_files.change())
@@ -242,8 +232,7 @@ class Evaluation:
                 self._send("/evaluation", text, archive, **self.name_field)
             return True
         except Refused as error:
-            is_older = lacks_exact(error) or (change.is_rerun and mode.by_refusal(error.code, error.detail))
-            if error.status >= SERVER_ERROR or is_older:
+            if error.status >= SERVER_ERROR or (change.is_rerun and mode.by_refusal(error.code, error.detail)):
                 raise
             return False  # if the request itself is wrong, the full upload will report that
         finally:
@@ -252,7 +241,6 @@ class Evaluation:
 
     def _send(self, path: str, options: str, archive: IO[bytes] | None, **fields: str) -> None:
         form = Form({"options": options, **self.secrets, **fields}, archive, tree.ZIP_NAME)
-        form.key = self.node.make_key()
         self._take_response(self.node.request_retrying("POST", path, form, self.progress.show))
 
     def _take_response(self, response: dict[str, Any]) -> None:
@@ -317,7 +305,7 @@ class Evaluation:
     def tell_handed_back(self, document: dict[str, Any], tests: int) -> None:
         """Tells the mesh how many tests have run here, if that is more than it has handed back itself."""
         if document and tests > sum(project.get("elsewhere", 0) for project in document["projects"].values()):
-            with contextlib.suppress(Busy, NoNode, Refused):  # earlier releases lack the route
+            with contextlib.suppress(Busy, NoNode, Refused):
                 self.node.request("PUT", f"/evaluation/{self.id}/handed-back?tests={tests}")
 
     def delete(self, id: str) -> bool:
@@ -352,7 +340,7 @@ class Evaluation:
             return []
         try:
             found = self.node.request("GET", f"/evaluation/{self.id}/bottleneck")
-        except (Busy, NoNode, Refused):  # earlier releases lack the route
+        except (Busy, NoNode, Refused):
             return []
         if found["help"] != "divide":
             return []

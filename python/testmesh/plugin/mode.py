@@ -10,8 +10,6 @@ from __future__ import annotations
 import re
 from typing import Any, Iterable, NamedTuple, Sequence
 
-from testmesh.plugin import released
-
 NAMES_MAX = 10  # the most names that a message lists
 # The packages of an environment in which only pytest and this plugin were installed.
 BARE_PACKAGES = frozenset(("pytest", "pluggy", "iniconfig", "packaging", "pygments", "colorama", "tomli",
@@ -69,15 +67,8 @@ def by_runner(installed: frozenset[str], absent: Sequence[str]) -> str | None:
         if absent and installed <= BARE_PACKAGES else None
 
 
-def is_from_older_node(code: str, detail: str) -> bool:
-    """Whether a refusal with this code and detail means that some node is too old for the request."""
-    return code == "mesh-upgrading" or (code == "bad-option" and released.find_code(detail) == "unknown-option")
-
-
 def by_refusal(code: str, detail: str) -> str | None:
     """Finds out from a node's error code and detail whether it could accept the run in detect mode."""
-    if is_from_older_node(code, detail):
-        return "a node runs an older release"
     return detail if code == "python-missing" else None
 
 

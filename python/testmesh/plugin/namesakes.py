@@ -1,8 +1,7 @@
 """Guards against dependency confusion in detect mode, where the mesh installs the project's requirements itself.
 
 A requirement that is installed here from a folder or a private index may have a namesake on the mesh's index: a
-stranger's package with the same name. run.py calls check() before it submits, so the guard also works with nodes of
-earlier releases.
+stranger's package with the same name. run.py calls check() before it submits.
 """
 
 from __future__ import annotations

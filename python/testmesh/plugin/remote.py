@@ -16,13 +16,12 @@ from typing import Any, Callable
 import pytest
 
 from testmesh.plugin import addopts, notices, request, returned, signals, uncaptured, verdict
-from testmesh.plugin.client import Node, Refused
+from testmesh.plugin.client import Node
 from testmesh.plugin.command import Command
 from testmesh.plugin.early_failures import EarlyFailures, is_failure
 from testmesh.plugin.evaluation import Evaluation, Results
 from testmesh.plugin.journals import Journals
 from testmesh.plugin.layout import PROJECT, Layout
-from testmesh.plugin.mode import is_from_older_node, join_names
 from testmesh.plugin.ordering import Ordering
 from testmesh.plugin.reports import Translator, add_repeats_to_junit
 from testmesh.plugin.summary import Summary
@@ -66,7 +65,6 @@ class Remote:
         """For groups whose modules cannot be kept together in another way."""
         self.summary.notes.append(f"the suite ran in one process, because {reason}; "
                                   "--mesh-dist=loadfile divides it anyway")
-        self.options.pop("together", None)
         self.config.option.mesh_dist = "no"
         self.stops_itself = request.is_plain_run(self.config) and not self.ordering.failed
 
@@ -94,13 +92,7 @@ class Remote:
         keeps_order = options.get("dist") == "no" or self.early.is_independent is False
         if uncaptured.is_requested(self.config) and not self.node.sent:
             evaluation.progress.alert("the output of the tests arrives with the report", is_failure=False)
-        try:
-            evaluation.submit({**options, "paths": paths} if is_narrowed else options, None if keeps_order else failed)
-        except Refused as error:
-            if "together" not in options or not is_from_older_node(error.code, error.detail):
-                raise
-            self.use_one_process("an xdist_group spans modules, and a node runs an older release")
-            return self.evaluate(waits)
+        evaluation.submit({**options, "paths": paths} if is_narrowed else options, None if keeps_order else failed)
         maxfail = 0 if ordering.failed or request.is_plain_run(self.config) else self.config.getoption("maxfail", 0)
         try:
             # Only a process that ends by itself returns files.
@@ -139,8 +131,6 @@ class Remote:
         evaluation, layout = self.evaluation, self.layout
         document, tests, warned = evaluation.fetch()
         evaluation.remember(document)
-        if not evaluation.tree and (dropped := [row["path"] for row in document.get("ignored", ()) if row["path"]]):
-            self.summary.warn(f"a node of an older release has dropped {join_names(dropped)}")
         self.check(document)
         modules = verdict.modules(document)
         ran = {path for path, module in modules.items() if module.get("outcome") != "cancelled"}

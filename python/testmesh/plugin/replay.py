@@ -56,6 +56,7 @@ def read_process(text: bytes, top: Path, root: Path) -> Process | None:
 def fetch_processes(config: pytest.Config, id: str, top: Path) -> list[Process]:
     try:
         node = Node(config.known_args_namespace.mesh or os.environ.get("TESTMESH_NODE") or DEFAULT_URL)
+        node.ping()
         evaluation = Evaluation(config, node, {}, {})
         evaluation.id = urllib.parse.quote(id, safe="")
         entries = unpack(evaluation.fetch_zips(node.request("GET", f"/evaluation/{evaluation.id}")), [])

@@ -163,7 +163,7 @@ class Returned:
     def merge_coverage(self, measuring: Any) -> None:
         """Adds the data of all processes to that of a running Coverage object."""
         if "coverage" not in self.versions:
-            self.notes.append("warning: the mesh returned no coverage data; its nodes may run an older release")
+            self.notes.append("warning: the mesh returned no coverage data")
         measuring._warn_unimported_source = measuring._warn_no_data = False  # this process runs few tests, or none
         own = measuring.get_data()
         for path in self.write_coverage(measuring.config):

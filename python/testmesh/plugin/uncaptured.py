@@ -12,7 +12,6 @@ from typing import Any
 
 import pytest
 
-from testmesh.plugin import released
 from testmesh.plugin.client import READ_TIMEOUT_S, Node, NoNode, Refused
 
 REQUESTS_AT_ONCE = 8
@@ -35,8 +34,7 @@ def fetch(node: Node, evaluation: str, document: dict[str, Any]) -> dict[str, st
                            {}) as response:
                 return PYTEST_LINES.sub("", response.read().decode(errors="replace")).strip("\n")
         except (OSError, http.client.HTTPException, NoNode, Refused) as error:
-            is_silent = released.find_code(str(error)) == "printed-nothing"
-            return "" if is_silent else f"mesh: the output is not available: {error}"
+            return f"mesh: the output is not available: {error}"
 
     log_paths = {path: f"{project}/{path}" for project, modules in document.get("module_results", {}).items()
                  for path, module in modules.items()

@@ -8,7 +8,6 @@ from pathlib import Path
 from typing import Any, Iterator
 
 import pytest
-import released
 import zips
 from callers import Caller
 from gate import Gate
@@ -185,18 +184,3 @@ def test_a_group_survives_the_kill_of_its_node(tmp_path: Path) -> None:
     results = document["module_results"]["shop"].values()
     assert (document["projects"]["shop"]["passed"], document["projects"]["shop"]["failed"]) == (4, 0), document
     assert len({each["node"] for each in results} - {runner.address}) == 1
-
-
-def test_beside_an_older_node_the_suite_runs_in_one_process(caller: Caller, tmp_path: Path) -> None:
-    try:
-        program = released.program(released.V0_7)
-    except released.NoHistory as why:
-        pytest.skip(str(why))
-    folder = write(tmp_path / "shop", SUITE)
-    with Mesh(tmp_path, 2, ["--slots", "1"], start=False) as mesh:
-        mesh[0].program = program
-        mesh.start()
-        for member in mesh.nodes:
-            done = caller.run(folder, f"--mesh={member.address}", "--mesh-mode=mirror")
-            assert "2 failed, 2 passed" in done.stdout, done.stdout + done.stderr
-            assert done.stdout.count("a node runs an older release") == 1, done.stdout

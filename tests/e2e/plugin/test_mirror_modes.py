@@ -10,7 +10,6 @@ from pathlib import Path
 
 import exposition
 import pytest
-import released
 from callers import Caller
 from gate import Gate
 from mesh import Mesh
@@ -158,17 +157,3 @@ def test_another_implementation_is_not_replaced_in_silence(caller: Caller, node:
     refused.append(caller.run(write(tmp_path, {"test_b.py": "import six\n", "requirements.txt": "six\n"}), *words))
     assert all(done.returncode == 4 and "no node has PyPy, and the tests cannot run here" in done.stderr
                for done in refused), refused
-
-
-@pytest.mark.soak
-def test_a_node_of_the_last_release_and_its_peer(caller, tmp_path):
-    try:
-        program = released.program(released.ASSIGNMENTS)
-    except released.NoHistory as why:
-        pytest.skip(str(why))
-    folder = write(tmp_path / "project", {**SKIPPED, "test_a.py": FINE})
-    with Mesh(tmp_path, 2, ["--slots", "1"], start=False) as mesh:
-        mesh[0].program = program
-        mesh.start()
-        for member in mesh.nodes:
-            check_fallback(caller, member, folder, "a node runs an older release")

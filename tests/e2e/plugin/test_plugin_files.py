@@ -12,9 +12,7 @@ from pathlib import Path
 from typing import Any, Callable, Iterator, NamedTuple
 
 import pytest
-import released
 from callers import Caller
-from node import Node
 from plugin_runs import write
 from tap import Tap
 
@@ -53,7 +51,6 @@ CAUSES = {
                       ("--of-conftest",)),
     "package": Cause("the tests need speedup", {"test_b.py": "import speedup\n"}),
     "python": Cause("no node has this Python", refusal=("python-missing", "no node has this Python")),
-    "older node": Cause("a node runs an older release", refusal=("bad-option", 'unknown option "mirror"')),
 }
 
 
@@ -191,14 +188,3 @@ def test_projects_are_counted_by_their_folders(node, caller, tmp_path):
         done = caller.run(write(tmp_path / f"{name}_counted", FINE), "-q", f"--mesh={node.address}", "--noconftest")
         assert lines_of(done) == ["detect mode, because --noconftest is given"], done
     node.wait_until(lambda: node.get_json("/stats")["all"]["projects"] == before + 2, "two more projects")
-
-
-@pytest.mark.soak
-def test_an_older_node_skips_the_digest(caller, tmp_path):
-    project = write(tmp_path / "project", {
-        **FINE, ACCENT: "", "test_a.py": "import glob\n\ndef test_data():\n    assert glob.glob('data/*')\n"})
-    with Node(tmp_path / "node", program=released.program(released.RECIPES)) as older:
-        assert caller.run(project, f"--mesh={older.address}", "--mesh-mode=mirror").returncode == 0
-        (project / ACCENT).unlink()
-        done = caller.run(track(write(project, {"Thumbs.db": ""})), f"--mesh={older.address}", "--mesh-mode=detect")
-    assert "1 failed" in done.stdout and "an older release has dropped Thumbs.db" in done.stdout, done

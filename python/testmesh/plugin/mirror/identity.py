@@ -46,7 +46,7 @@ class Identity(NamedTuple):
 
     @property
     def row(self) -> tuple[str, str, int, int]:
-        """The fields that all releases know."""
+        """The fields of a row in a list of tests or in a journal."""
         return self.function, self.parameters, self.position, self.cases
 
     @property

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Callable, Iterator, Optional
 
 import pytest
 
-from testmesh.plugin import released, verdict
+from testmesh.plugin import verdict
 from testmesh.plugin.declared import find_settings_folder, read_settings
 from testmesh.plugin.early_failures import is_failure
 from testmesh.plugin.ini import without_comment
@@ -115,7 +115,7 @@ class LocalRunner:
                 summary.notes.append(record["message"])
         warnings[:] = [record for record in warnings if record["category"] not in (REASON, MODULE, WARNING, NOTE)]
         for project in self.remote.results.document.get("projects", {}).values():
-            codes = project.get("note_codes") or list(map(released.find_code, project["notes"]))
+            codes = project.get("note_codes") or [None] * len(project["notes"])
             project["note_codes"] = [code for code in codes if code != "left-to-caller"]
             project["notes"] = [note for note, code in zip(project["notes"], codes) if code != "left-to-caller"]
 

@@ -68,8 +68,8 @@ class Playback:
             plugins.unregister(self)
             if self.rebuilt:
                 self.remote.summary.notes.append(
-                    "the reports of these tests lack subtests and the fields of plugins, because of a limit or a node "
-                    f"of an older release: {join_names(self.rebuilt)}")
+                    "the reports of these tests lack subtests and the fields of plugins, because of a limit: "
+                    + join_names(self.rebuilt))
 
     @pytest.hookimpl(trylast=True)
     def pytest_runtest_protocol(self, item: Any) -> bool:
@@ -94,6 +94,6 @@ class Playback:
                     for each in remote.results.tests)
         if not reported <= covered <= reported + skips:  # such skips are reported from their run here
             remote.summary.notes.append(f"warning: workeroutput covers {covered} runs of tests, not {reported}: "
-                                        "a process was stopped or repeated, or its node runs an older release")
+                                        "a process was stopped or repeated")
         for output in outputs:
             node_down(node=WorkerNode(remote, output), error=None)
