@@ -294,8 +294,7 @@ export function assignment(main, id) {
         gradebook(address('evaluation', id), news.scale, ...criteriaItems),
         may('evaluate') && buttons,
       );
-    // behind a reverse proxy, an older node may respond
-    it = { ...news, students: news.students.map(student => ({ label: student.name, attention: [], ...student })) };
+    it = news;
     document.title = `${it.name} · testmesh`;
     fill(title, isolated(it.name));
     fill(phase, phaseOf(it));

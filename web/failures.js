@@ -47,7 +47,7 @@ export const factsOf = item => [
   item.hidden && make('span', { className: 'cluster' }, 'hidden from students'),
 ];
 
-/** Results from before 0.4.0 have no code. */
+/** Results stored before 0.4.0 have no code. */
 const codeOf = ({ code, message = '', module }) =>
   code ?? (message.startsWith(module + ' cannot be imported: ') && 'import-failed');
 

@@ -67,8 +67,8 @@ const repositoryHistory = ({ runs, last_pass, changes, packages_compared }) => [
     ),
 ];
 
-/** Resolves to the elements. A node of an earlier release has only the marks. */
+/** Resolves to the elements. */
 export const history = (doc, name) =>
   isSuite(doc) && doc.projects[name].git
-    ? ask(address('evaluation', doc.id, 'history', name)).then(repositoryHistory, () => earlierMarks(doc, name))
+    ? ask(address('evaluation', doc.id, 'history', name)).then(repositoryHistory)
     : earlierMarks(doc, name);

@@ -17,9 +17,8 @@ const trouble = node =>
     ? (node.reachable === false && 'unreachable') || (node.losses && 'missing data')
     : node.state !== 'left' && (troubles[node.state] ?? node.state);
 
-/** NaN until the node has reported. Earlier releases report only their free slots. */
-export const busySlots = ({ load: { slots, running, free } }) =>
-  slots && Math.max(0, Math.min(slots, running ?? slots - free));
+/** NaN until the node has reported. */
+export const busySlots = ({ load: { slots, running } }) => slots && Math.min(slots, running);
 
 export function health(nodes) {
   const groups = Map.groupBy(nodes.filter(trouble), trouble);

@@ -12,7 +12,7 @@ export const openness = ({ is_open, closes, deadline, late, time_zone }) => {
   const endsAtDeadline = deadline && late === 'refuse' && new Date(deadline) < new Date(closes);
   return is_open
     ? state('running', 'Hand-ins are open' + (closes && !endsAtDeadline ? ` until ${writer(time_zone)(closes)}` : ''))
-    : is_open === false && state('skipped', 'Hand-ins are closed'); // an older node does not say
+    : state('skipped', 'Hand-ins are closed');
 };
 
 /** The rules other than the times. */
@@ -22,7 +22,6 @@ export const rules = it =>
       (it.late === 'refuse' ? 'no late work' : `late work loses ${it.late} % of the maximum for each day begun`),
     it.attempts ? plural(it.attempts, 'attempt') : 'unlimited attempts',
     it.attempts !== 1 && `the ${it.counts} one counts`,
-    it.tests?.marking_rules === 0 && 'earlier rules of marking',
   ]);
 
 const statuses = {

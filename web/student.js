@@ -85,7 +85,7 @@ export async function manageStudent(assignment, id, edits) {
   return edits.dialog(
     student.label,
     [
-      student.attention?.length > 0 &&
+      student.attention.length > 0 &&
         make('p', { className: 'error' }, student.attention.map(({ message }) => message).join(' ')),
       attempts,
       make(

@@ -32,7 +32,7 @@ const colours = [
   { ...solid, name: 'bad', text: 'failure', has: bar => bar.failed },
 ];
 
-/** Earlier releases did not store whether a second attempt followed a loss or only a move. */
+/** Results stored before 0.3.0 do not say whether a second attempt followed a loss or only a move. */
 const stripeLook = knowsRedone => ({
   name: 'again',
   text: knowsRedone ? 'run again after a fault' : 'repeated or moved',
@@ -146,7 +146,7 @@ function band([title, spans], total) {
   ];
 }
 
-/** Returns a title and its spans for each band. Earlier releases recorded no periods, so only the gaps are known. */
+/** Returns a title and its spans for each band. Results stored before 0.7.0 have no periods, only gaps. */
 function bands({ periods, total_ms }, bars, doc) {
   if (periods?.length)
     return [...Map.groupBy(periods, period => period.state)].map(([state, some]) => [

@@ -134,7 +134,7 @@ def test_the_wait_for_a_later_project_is_drawn(chromium: Browser, node: Node) ->
     assert page.locator(".lanes > span:has-text('preparing') + svg path").get_attribute("d").count("M") >= 2
     look(page, "gaps")
 
-    page.route("**/timeline", lambda route: route.fulfill(json={**timeline, "periods": []}))  # of an earlier release
+    page.route("**/timeline", lambda route: route.fulfill(json={**timeline, "periods": []}))  # as stored before 0.7.0
     page.reload()
     band = page.locator(".lanes > span:has-text('preparing and waiting') + svg path")
     assert f"M{quick['to_ms']} 0H{slow['from_ms']}V" in band.get_attribute("d")

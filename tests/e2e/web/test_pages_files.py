@@ -9,7 +9,6 @@ import calculators
 import downloads
 import ipynb
 import pytest
-import released
 import zips
 from browser import Browser, check_accessible, press
 from course import STAFF, Course, ask, mesh_with_tokens
@@ -92,22 +91,6 @@ def test_an_assignment_names_them_through_corrected_tests(school: Node, course: 
     assert course.ask("POST", course.path + "/tests", [("tests", "tests.zip", corrected)]).status == 200
     assert all(mark and mark < 20 for mark in course.wait_marked().values())
     assert left_out(school, course.id, "Eva", "Rui Costa") == [f"{HOSTILE}.pdf", "report.pdf"]
-
-
-def test_no_names_are_stored_beside_an_older_node(tmp_path: Path) -> None:
-    """That node would drop the key, and then never agree with this one on the document."""
-    files = {**CODE, "report.pdf": b""}
-    with mesh_with_tokens(tmp_path, 2) as mesh:
-        old, new = mesh.nodes
-        old.program = released.program(released.V0_7)
-        mesh.start()
-        first = evaluate_class(new, in_folder("Ana", files))
-        again = evaluate(new, f"/evaluation/{first}/rerun", in_folder("Ana", {**files, "late.pdf": b""}))
-        course = Course.create(new, STAFF, TESTS, "Ana\n")
-        attempt = course.ask("POST", "/attempts", [("file", "work.zip", downloads.zipped(files))], "Ana").json()
-        for id in (first, again, attempt["evaluation"]):
-            assert ask(old, STAFF, "GET", f"/evaluation/{id}?wait=180").json()["projects"]["Ana"]["nota"] == 20
-            assert left_out(new, id, "Ana") == [None]
 
 
 def test_a_download_is_whole_and_never_rendered(course: Course) -> None:

@@ -10,7 +10,6 @@ from typing import Any
 
 import gitserver
 import pytest
-import released
 import zips
 from browser import Browser, check_accessible, press
 from course import ask
@@ -101,15 +100,13 @@ def test_forks_and_folders_stay_apart(chromium: Browser, git: GitServer, front: 
     chromium.check_quiet()
 
 
-@pytest.mark.parametrize("release", [pytest.param("", id="same"), *released.cases(released.V0_6)])
-def test_the_list_names_several_urls_and_explains_missing_tests(chromium: Browser, git: GitServer, tmp_path: Path,
-                                                               release: str) -> None:
+def test_the_list_names_several_urls_and_explains_missing_tests(chromium: Browser, git: GitServer,
+                                                               tmp_path: Path) -> None:
     names = ["blog", "chat", "shop", "wiki"]
     for name in names:
         git.repository(f"list/{name}", {"test_sum.py": GOOD})
     unfit = {"test_sum.py": GOOD, "testmesh.ini": "[testmesh]\nsetup = false '<b>'\n"}
-    with Node(tmp_path, *git.node_options(), env=git.node_env(installs=True), is_warm=True,
-              program=released.program(release) if release else None) as node:
+    with Node(tmp_path, *git.node_options(), env=git.node_env(installs=True), is_warm=True) as node:
         for paths in names, ["absent", "lost"]:
             body = json.dumps({"projects": [git.url("list/" + path) for path in paths]}).encode()
             node.wait_done(node.request("POST", "/evaluation", body, {"Content-Type": "application/json"}).json()["id"])
@@ -117,7 +114,6 @@ def test_the_list_names_several_urls_and_explains_missing_tests(chromium: Browse
             fields = [("tests", "tests.zip", None, zips.of_files(tests))] * bool(tests)
             node.wait_done(node.submit(zips.of_files(unfit), fields=fields))
         node.stop()  # The list then comes from the index.
-        node.program = PROGRAM
         listed = node.start().get_json("/evaluation")
         check(described(), {"$ref": "Evaluations"}, listed)
         given, own, absent, several = listed["items"]
