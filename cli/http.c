@@ -12,6 +12,7 @@
 #include <curl/curl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
@@ -433,10 +434,13 @@ static int send_to_any(struct http_client *self, const struct http_request *requ
  * gives none is not older: the next request shows what is wrong with it. */
 static bool is_older(const char *version)
 {
-    unsigned major, minor, own_major, own_minor;
-    return sscanf(version, "%9u.%9u", &major, &minor) == 2 &&
-           sscanf(TESTMESH_VERSION, "%9u.%9u", &own_major, &own_minor) == 2 &&
-           (major != own_major ? major < own_major : minor < own_minor);
+    char *rest, *own_rest;
+    unsigned long major = strtoul(version, &rest, 10);
+    unsigned long own_major = strtoul(TESTMESH_VERSION, &own_rest, 10);
+    if (*rest != '.')
+        return false;
+    return major != own_major ? major < own_major
+                              : strtoul(rest + 1, NULL, 10) < strtoul(own_rest + 1, NULL, 10);
 }
 
 int http_check_node(struct http_client *self, struct http_answer *out, struct err *err)
