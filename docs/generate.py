@@ -24,7 +24,7 @@ TOKENS = {"operator": "the operator token", "account": "the token of an account"
 METRICS = {"metrics": "Node", "metrics_work": "Evaluations, environments and the store", "metrics_mesh": "Mesh",
            "metrics_http": "HTTP", "metrics_process": "Process and disk", "metrics_calls": "Scripts"}
 INI_TYPES = {None: "", "bool": " (true or false)", "args": " (list)"}
-SETTING_COLUMNS = ("key", "default", "in_project", "in_class", "in_mirror", "rule", "example", "sentence")
+SETTING_COLUMNS = ("key", "default", "in_project", "in_class", "in_mirror", "example", "sentence")
 SOURCES = {"R": "request", "I": "instructor", "P": "project", "E": "earlier", "F": "format"}
 
 Json = Dict[str, Any]
@@ -240,41 +240,17 @@ def codes() -> Blocks:
         yield table("Code Meaning", ([f"`{code}`", unquote(meaning)] for code, meaning in rows))
 
 
-def rules() -> Blocks:
-    source = (ROOT / "node/doc/rules.tbl").read_text("utf-8")
-    releases = dict(re.findall(r'^RELEASE\((\w+), \d+, "(.+)"', source, re.M))
-    keys = dict(re.findall(r"SWITCH_(\w+), +/\* (\S+)", (ROOT / "node/doc/rules.h").read_text("utf-8")))
-    yield "# Rules of each release"
-    yield ("A new upload gets the rules that all live nodes know, and keeps them after an "
-           "[upgrade](../operators/upgrading.md). Keys of its [stored request](messages.md#keys-of-the-document) imply "
-           "them. The column Rerun says when a rerun has a rule:")
-    yield ("* **kept**: if the earlier evaluation has it\n* **renewed**: if all live nodes know it\n"
-           "* **gained**: in both cases")
-    yield ("Each run of `pytest --mesh` counts as a new upload. A hand-in has the kept and gained rules of its "
-           "assignment's tests. Replacing those tests renews all rules but those of `grading.rules`, which the API "
-           "calls `marking_rules`; the later rules for tests need REAL_RUNNERS.")
-    _, *groups = re.split(r"/\* ---- (.+) ---- \*/", source)
-    for title, text in zip(groups[::2], groups[1::2]):
-        rows = re.findall(rf"^RULE\((\w+), +(\w+), +(\w+), +(\d+), +(\w+), +({STRING})", text, re.M)
-        assert len(rows) == text.count("RULE("), f"cannot read a row of rules.tbl under {title!r}"
-        yield "## " + title[0].upper() + title[1:]
-        yield table("Rule Release Stored Rerun Meaning",
-                    ([name, releases[release], f"`{keys[switch]}`" + (f" ≥ {value}" if value != "1" else ""),
-                      rerun.lower(), unquote(meaning)] for name, release, switch, value, rerun, meaning in rows))
-
-
 def fallbacks() -> Blocks:
     source = (ROOT / "node/prepare/fallbacks.tbl").read_text("utf-8")
     keeps = dict(re.findall(r"KEEP_(\w+), +/\* (.+) \*/", (ROOT / "node/prepare/fallbacks.h").read_text("utf-8")))
-    rows = re.findall(rf"^FALLBACK\(\w+, +(?:RULE_(\w+)|ANY_RULES), +\w+, +(\w+), +({STRING}), ({STRING})",
-                      source, re.M)
+    rows = re.findall(rf"^FALLBACK\(\w+, +\w+, +(\w+), +({STRING}), ({STRING})", source, re.M)
     assert len(rows) == source.count("\nFALLBACK("), "cannot read a row of fallbacks.tbl"
     yield "# Fallbacks"
     yield ("If the [detected](detection.md) set-up of a project does not work, the first node tries the first row that "
            "applies, and a note says what has changed. All other nodes follow its choice. Failed tests never cause a "
            "fallback. Failed imports cause none in strict mode, in a rerun or with an instructor's tests.")
-    yield table("Trigger Change Kept [Rule](rules.md)",
-                ([unquote(trigger), unquote(change), keeps[keep], rule] for rule, keep, trigger, change in rows))
+    yield table("Trigger Change Kept",
+                ([unquote(trigger), unquote(change), keeps[keep]] for keep, trigger, change in rows))
 
 
 def families(source: str) -> Iterator[list[str]]:
@@ -304,7 +280,7 @@ def setting_rows() -> dict[str, list[SimpleNamespace]]:
     cell = rf", +({STRING}|NULL)"
     found = {}
     for title, text in zip(groups[::2], groups[1::2]):
-        rows = re.findall(rf"^SETTING\(\w+{cell}, +\w+(?:\(.*?\))?{cell * 7}\)", text, re.M)
+        rows = re.findall(rf"^SETTING\(\w+{cell}, +\w+(?:\(.*?\))?{cell * 6}\)", text, re.M)
         assert len(rows) == text.count("SETTING("), f"cannot read a row of settings.tbl under {title!r}"
         found[title] = [SimpleNamespace(**dict(zip(SETTING_COLUMNS, map(unquote, row)))) for row in rows]
     return found
@@ -328,7 +304,7 @@ def settings_page() -> str:
 
 def pages(program: str) -> dict[Path, str]:
     blocks = {"commands": commands(program), "options": options(program), "plugin": plugin(), "api": api(),
-              "errors": errors(), "codes": codes(), "rules": rules(), "metrics": metrics(), "fallbacks": fallbacks()}
+              "errors": errors(), "codes": codes(), "metrics": metrics(), "fallbacks": fallbacks()}
     notice = "<!-- Written by docs/generate.py. Do not edit. -->"
     whole = {REFERENCE / f"{name}.md": "\n\n".join([notice, *page]) + "\n" for name, page in blocks.items()}
     return {**whole, REFERENCE / "settings.md": settings_page()}
