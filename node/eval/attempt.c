@@ -108,7 +108,7 @@ static bool has_hidden_line(const struct doc_grading *grading, const char *modul
     return false;
 }
 
-/* The keys that came with RULE_EXACT_WEIGHTS. */
+/* Adds the fields from which exact points are computed, and the notes of a graded run. */
 static void add_details(struct functions *self, const struct job_result *result,
                         const struct doc_req *req, const char *module, struct doc_rec *rec)
 {
@@ -133,7 +133,7 @@ static void add_details(struct functions *self, const struct job_result *result,
     rec->notes = result->verdict.notes[0] ? result->verdict.notes : NULL;
     rec->broken = is_control && result->broken[0] ? result->broken : NULL;
     rec->missing = result->missing[0] ? result->missing : NULL;
-    if (rules_apply(req, RULE_SOLUTION_IMPORTS) && rec->p == doc_student_count(req) + DOC_CONTROL_SOLUTION)
+    if (rec->p == doc_student_count(req) + DOC_CONTROL_SOLUTION)
         lacking_mark(&result->cases, module, self->all, rec->function_count, &self->lacking);
 }
 
@@ -150,7 +150,7 @@ static const char *keep_evidence(struct functions *self, const struct variables 
     return self->evidence.items[self->evidence.count - 1];
 }
 
-/* The keys that came with RULE_SOLUTION_DECIDES. */
+/* Adds the files that failed tests did not find, and the errors of the solution. */
 static void add_evidence(struct functions *self, const struct job_result *result,
                          const struct variables *secrets, bool is_solution)
 {
@@ -170,7 +170,7 @@ static void add_evidence(struct functions *self, const struct job_result *result
 }
 
 /* Leaves the project without a mark if the run has exceeded a limit other than the sandbox's. */
-static void check_limits(const struct doc_req *req, const struct job_result *result, struct doc_rec *rec)
+static void check_limits(const struct job_result *result, struct doc_rec *rec)
 {
     const char *excess = result->verdict.excess;
     for (size_t i = 0; i < result->function_count; i++) {
@@ -179,7 +179,7 @@ static void check_limits(const struct doc_req *req, const struct job_result *res
         if (tests > DOC_CASES_MAX && tests > (size_t)function->good + function->bad)
             excess = "a function with skipped tests has more than 65536 tests, which is the limit";
     }
-    rec->is_over_limit = excess && rules_apply(req, RULE_UNMARKED_LIMITS);
+    rec->is_over_limit = excess != NULL;
     if (excess)
         rec->message = excess;
 }
@@ -195,16 +195,12 @@ static void mask(const struct variables *secrets, struct job_result *result)
     variables_mask_text(secrets, result->fault.text);
 }
 
-/* The keys that came with RULE_RUN_OPTIONS. Without them a fault can only be the module's message. */
+/* Adds the results of the whole process: an error outside of the tests, coverage and files. */
 static void add_ending(const struct attempt *attempt, const struct doc_req *req,
                        const struct job_result *result, struct doc_rec *rec)
 {
     const char *fault = result->fault.text[0] ? result->fault.text : NULL;
     struct job_files *files = result->files;
-    if (!rules_apply(req, RULE_RUN_OPTIONS)) {
-        rec->message = rec->message ? rec->message : fault;
-        return;
-    }
     rec->fault = (struct doc_fault){.text = fault, .exit_code = result->fault.exit_code};
     rec->only_alone = result->verdict.only_alone;
     rec->only_together = result->verdict.only_together;
@@ -219,17 +215,15 @@ static void add_ending(const struct attempt *attempt, const struct doc_req *req,
 }
 
 /* Returns the text that `rec` borrows, owned; or NULL. */
-static char *add_disturbance(const struct attempt *attempt, const struct doc_req *req,
-                             const struct job_result *result, struct doc_rec *rec)
+static char *add_disturbance(const struct attempt *attempt, const struct job_result *result,
+                             struct doc_rec *rec)
 {
-    if (rules_apply(req, RULE_REPEAT_REASONS)) {
-        bool is_second = attempt->work.turn == WORK_SECOND;
-        rec->repeated = result->repeated[0] ? result->repeated
-                        : is_second         ? "their first node was overloaded or paused"
-                                            : NULL;
-        bool is_plain = result->verdict.disturbance.kind == DISTURBANCE_PLAIN;
-        rec->disturbed = result->disturbed[0] && !is_plain ? result->disturbed : NULL;
-    }
+    bool is_second = attempt->work.turn == WORK_SECOND;
+    rec->repeated = result->repeated[0] ? result->repeated
+                    : is_second         ? "their first node was overloaded or paused"
+                                        : NULL;
+    bool is_plain = result->verdict.disturbance.kind == DISTURBANCE_PLAIN;
+    rec->disturbed = result->disturbed[0] && !is_plain ? result->disturbed : NULL;
     if (!result->disturbed[0] || !result->is_late_by_disturbance)
         return NULL;
     char *why = mem_printf("no mark: it ran out of time, but %s", result->disturbed);
@@ -238,10 +232,13 @@ static char *add_disturbance(const struct attempt *attempt, const struct doc_req
     return why;
 }
 
-static void add_repeats(struct repeats repeats, const struct verdict_result *verdict, struct doc_rec *rec)
+static void add_repeats(const struct attempt *attempt, const struct verdict_result *verdict,
+                        struct doc_rec *rec)
 {
+    struct repeats repeats = attempt->work.repeats;
     rec->repeats = repeats.kinds;
     rec->repeat_changed = repeats.failures != 0 && repeats.failures != verdict->failures;
+    rec->repeat_ms = attempt->repeat_ms;
 }
 
 /* After a build that lacked its tools, a test may fail only because of that. A skipped test costs
@@ -299,14 +296,13 @@ static void report(struct attempt *attempt_owned, const struct work_ending *endi
 /* Reports the result as a fault of the mesh. Its code keeps reruns from inheriting the versions. */
 static void report_no_start(struct attempt *attempt_owned)
 {
-    const struct doc *doc = executor_doc(attempt_owned->project->owner, attempt_owned->work.eval);
     struct delta delta = attempt_owned->delta;
     struct doc_rec rec = delta.res[0];
     owned_mem char *message = mem_printf(PREPARE_NO_START ": %s", rec.message ? rec.message : "");
     owned_mem char *codes = mem_printf("%s \n", message_code(MESSAGE_NO_START));
     rec.blame = BLAME_CLUSTER;
     rec.message = message;
-    rec.codes = doc && rules_apply(doc->req, RULE_MESSAGE_CODES) ? codes : NULL;
+    rec.codes = codes;
     delta.res = &rec;
     report(attempt_owned, &attempt_owned->ending, &delta);
 }
@@ -441,32 +437,27 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
         uint32_t slice_ms[SLICES];
         divide_record(doc_slices(plan, work->m), &result->verdict.slices, slice_ms, &rec);
         add_ending(attempt, doc->req, result, &rec);
-        owned_mem char *skips = rules_apply(doc->req, RULE_SKIP_REASONS) && rec.tally.skipped > 0
-                                    ? skips_of_tests(&result->cases)
-                                    : NULL;
+        owned_mem char *skips = rec.tally.skipped > 0 ? skips_of_tests(&result->cases) : NULL;
         rec.skips = skips;
-        rec.follows_loss = work->follows_loss && rules_apply(doc->req, RULE_REDONE_RUNS);
-        owned_mem char *lost_on = work->lost_on && rules_apply(doc->req, RULE_LOST_NODES)
-                                      ? self->config.events->name(self->config.arg, work->lost_on)
-                                      : NULL;
+        rec.follows_loss = work->follows_loss;
+        owned_mem char *lost_on =
+            work->lost_on ? self->config.events->name(self->config.arg, work->lost_on) : NULL;
         rec.lost_on = lost_on;
         if (doc_installs_as_author(doc->req) && result->verdict.notes[0])
             rec.notes = result->verdict.notes;
-        if (rules_apply(doc->req, RULE_MESSAGE_CODES) && result->verdict.codes[0])
+        if (result->verdict.codes[0])
             rec.codes = result->verdict.codes;
-        owned_mem char *why = add_disturbance(attempt, doc->req, result, &rec);
+        owned_mem char *why = add_disturbance(attempt, result, &rec);
         excuse_missing_tools(doc->req, plan, &rec);
-        if (rules_apply(doc->req, RULE_EXACT_WEIGHTS))
+        if (doc_has_given_tests(doc->req))
             add_details(&functions, result, doc->req, plan->modules[work->m].path, &rec);
-        if (rules_apply(doc->req, RULE_SOLUTION_DECIDES) && rec.function_count > 0)
+        else
+            add_repeats(attempt, &result->verdict, &rec);
+        if (rec.function_count > 0)
             add_evidence(&functions, result, &attempt->project->secrets,
                          rec.p == doc_student_count(doc->req) + DOC_CONTROL_SOLUTION);
-        check_limits(doc->req, result, &rec);
-        if (doc_own_tests_have(doc->req, RULE_LISTED_REPEATS))
-            add_repeats(work->repeats, &result->verdict, &rec);
+        check_limits(result, &rec);
         rec.length = result->length;
-        if (doc_own_tests_have(doc->req, RULE_TIMED_REPEATS))
-            rec.repeat_ms = attempt->repeat_ms;
         attempt_end(attempt, result->next.act == NEXT_KEEP ? WORK_DEFERRED : WORK_DONE, BLAME_NONE,
                     &(struct delta){.id = work->eval, .res = &rec, .res_count = 1});
     }

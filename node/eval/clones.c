@@ -27,7 +27,6 @@ struct clone {
     bool lacks_secret; /* so it ends without a result, and the mesh fetches the secret */
     uint64_t max_bytes; /* of its files; 0: the policy's limit */
     bool needs_code;
-    struct rules rules; /* of the request */
     bool keeps_tags;
     bool keeps_repository;
     char tags[GIT_TAGS_MAX + 1]; /* `found` borrows them */
@@ -229,10 +228,8 @@ static void on_fetched(void *arg, struct intake_result *result, const struct fet
         return;
     if (!result) {
         found_fail(&self->found, buf_str(&source), err);
-        self->found.source.lacks.access =
-            rules_have(self->rules, RULE_CLONE_GAPS) && lacks_access(self, err);
-        self->found.source.lacks.room =
-            rules_have(self->rules, RULE_UNMARKED_LIMITS) && intake_reason_is_limit(err->reason);
+        self->found.source.lacks.access = lacks_access(self, err);
+        self->found.source.lacks.room = intake_reason_is_limit(err->reason);
         return;
     }
     reset_waits(self);
@@ -245,19 +242,12 @@ static void on_fetched(void *arg, struct intake_result *result, const struct fet
         return;
     }
     found_take(&self->found, buf_str(&source), result);
-    bool has_codes = rules_have(self->rules, RULE_MESSAGE_CODES);
-    for (size_t i = 0; i < self->found.source.remark_count && !has_codes; i++)
-        self->found.remarks[i].code = NULL;
-    if (!rules_have(self->rules, RULE_FIRST_UPLOAD))
-        self->found.source.test_files = 0;
-    self->found.source.committed_s =
-        rules_have(self->rules, RULE_PACKAGE_DATES) ? facts->committed_s : 0;
+    self->found.source.committed_s = facts->committed_s;
     memcpy(self->tags, facts->tags, sizeof self->tags);
     self->found.source.tags = self->keeps_tags && *self->tags ? self->tags : NULL;
     if (!self->found.path)
         return;
-    self->found.source.lacks.submodule =
-        rules_have(self->rules, RULE_CLONE_GAPS) && facts->has_submodule;
+    self->found.source.lacks.submodule = facts->has_submodule;
     self->state = CLONE_ADOPTING;
     store_adopt_blob(self->store, self->found.path, &self->found.source.bundle, STORE_EXT_BUNDLE,
                      on_adopted, self);
@@ -312,9 +302,7 @@ static int fetch_or_pause(struct clone *self, const char *token, struct err *err
  * repositories. A student's own hand-in just does not count. */
 static bool spares_unseen(const struct doc_req *req)
 {
-    bool has_secret = doc_hash_is_set(&req->secret);
-    return rules_apply(req, has_secret ? RULE_UNSEEN_WITH_TOKEN : RULE_UNSEEN_REPOSITORIES) &&
-           doc_hash_is_set(&req->overlay) && !req->hand_in.student;
+    return doc_hash_is_set(&req->overlay) && !req->hand_in.student;
 }
 
 /* The token goes to the host that it was given for, and to no other. */
@@ -328,11 +316,10 @@ static int start_child(struct clone *self, const struct doc_req *req, struct err
         return err_refuse(err, ERR_UNAVAILABLE, "repo-timeout",
                           "the mesh did not begin to clone it within %" PRIu64 " s of the hand-in, "
                           "and it may have changed since", wait_ms / 1000);
-    self->rules = rules_of_request(req);
     self->may_need_token = req->projects[self->work.p].lacks.access || spares_unseen(req);
     self->max_bytes = req->hand_in.max_bytes;
     self->needs_code = req->hand_in.needs_code;
-    self->keeps_repository = doc_own_tests_have(req, RULE_WHOLE_REPOSITORY);
+    self->keeps_repository = !doc_has_given_tests(req);
     self->keeps_tags = doc_installs_as_author(req);
     if (doc_hash_is_set(&req->secret))
         rc = secret_open(&owner->config.secrets, req, &secret, err);

@@ -148,8 +148,6 @@ static const char *find_obstacle(const struct doc_req *req, const struct doc_pla
 {
     if (doc_has_given_tests(req))
         return "dist = load has no effect: files are not divided when an instructor's tests run";
-    if (!rules_apply(req, RULE_DIVIDED_FILES))
-        return "dist = load has no effect while a node of an earlier release is in the mesh";
     if (plan->is_undivided)
         return "dist = load has no effect: the suite runs in one process";
     return NULL;
@@ -190,7 +188,7 @@ static size_t cut_file(const struct executor *executor, const struct doc *doc,
         weigh_slices(executor, doc, plan->p, plan->modules[m].path, file_ms, weights);
         count = parts_cut(weights, part_ms * 1000, limits.count, ranges);
     }
-    if (is_measured || !rules_apply(doc->req, RULE_DEALT_PARTS))
+    if (is_measured)
         return count;
     count = count > limits.min_dealt ? count : limits.min_dealt;
     for (unsigned part = 0; count > 1 && part < count; part++)

@@ -4,8 +4,7 @@
  *
  * The tests of a file fall into SLICES consecutive slices, and a part is a range of them. A node
  * remembers the time of each slice of a long file; without these times, the slices count as equal.
- * A file without any known time is dealt instead: its tests go to the parts in turn. That is not
- * done if a node of an earlier release may run the file. */
+ * A file without any known time is dealt instead: its tests go to the parts in turn. */
 #ifndef NODE_EVAL_DIVIDE_H
 #define NODE_EVAL_DIVIDE_H
 

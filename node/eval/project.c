@@ -184,14 +184,21 @@ static const char **list_notes(const struct prepared *prepared, const char *firs
     return all;
 }
 
-/* The keys that came with RULE_RUN_OPTIONS. */
-static void add_rules(const struct project *project, const struct prepared *prepared,
-                      struct doc_plan *plan)
+/* Returns the request if the project runs pytest; NULL for a stress test or after a deletion. */
+static const struct doc_req *find_pytest_request(const struct project *project)
 {
     const struct doc *doc = executor_doc(project->owner, project->eval);
-    if (!doc || !rules_apply(doc->req, RULE_RUN_OPTIONS) || plan->setup.outcome != OUTCOME_NONE)
+    return doc && doc->req && !doc->req->search ? doc->req : NULL;
+}
+
+/* Adds the error of the collection, and decides whether the suite runs in one process. */
+static void add_collection(const struct project *project, const struct prepared *prepared,
+                           struct doc_plan *plan)
+{
+    const struct doc_req *req = find_pytest_request(project);
+    if (!req || plan->setup.outcome != OUTCOME_NONE)
         return;
-    const struct doc_options *options = &doc->req->options;
+    const struct doc_options *options = &req->options;
     const struct prepared *own = project->own ? project->own : prepared;
     bool is_asked = recipe_is_undivided(&own->recipe) || options->coverage == DOC_COVERAGE_REPORT;
     bool fits = job_options_fits_one_process(plan->modules, plan->module_count);
@@ -199,7 +206,7 @@ static void add_rules(const struct project *project, const struct prepared *prep
     plan->is_undivided = fits && (is_asked || own->is_undivided);
     if (fits || !(is_asked || own->is_undivided))
         return;
-    plan->is_over_limit = rules_apply(doc->req, RULE_UNMARKED_LIMITS);
+    plan->is_over_limit = true;
     plan->setup = (struct doc_setup){
         .outcome = OUTCOME_SETUP_FAILED,
         .blame = BLAME_PROJECT,
@@ -221,21 +228,12 @@ static void add_parts(const struct project *project, const struct prepared *prep
         notes[plan->note_count++] = note;
 }
 
-/* Stores the recipe, if the preparation has got that far. `plan` borrows from `line` then. */
-static bool has_rule(const struct project *project, enum rule rule)
-{
-    const struct doc *doc = executor_doc(project->owner, project->eval);
-    return doc && rules_apply(doc->req, rule);
-}
-
 /* Sets the plan's `note_codes`. Returns the array that they borrow, owned. */
 static const char **add_note_codes(const struct project *project, const struct describe *describe,
                                    struct doc_plan *plan)
 {
-    const struct doc *doc = executor_doc(project->owner, project->eval);
-    if (!doc || !rules_apply(doc->req, RULE_MESSAGE_CODES))
-        return NULL;
-    bool has_caveats = doc_own_tests_have(doc->req, RULE_CAVEATS);
+    const struct doc_req *req = find_pytest_request(project);
+    bool has_caveats = req && !doc_has_given_tests(req);
     const char **codes = mem_new_array(plan->note_count + 1, sizeof *codes);
     for (size_t i = 0; i < plan->note_count; i++) {
         codes[i] = "";
@@ -250,13 +248,14 @@ static const char **add_note_codes(const struct project *project, const struct d
     return codes;
 }
 
+/* Stores the recipe, if the preparation has got that far. `plan` borrows from `line` then. */
 static void add_recipe(const struct project *project, const struct prepared *prepared,
                        struct buf *line, struct buf *unset, struct doc_plan *plan)
 {
-    const struct doc *doc = executor_doc(project->owner, project->eval);
+    const struct doc_req *req = find_pytest_request(project);
     owned_buf versions = BUF_INIT;
     owned_buf ini = BUF_INIT;
-    if (!doc || !rules_apply(doc->req, RULE_RECIPES) || !plan->python || !plan->requirements)
+    if (!req || !plan->python || !plan->requirements)
         return;
     if (prepared->env)
         packages_list_pins(prepared->env, &versions);
@@ -264,12 +263,12 @@ static void add_recipe(const struct project *project, const struct prepared *pre
     const struct recipe_text text = {.recipe = &prepared->recipe,
                                      .source = describe_name_source(list),
                                      .project = &prepared->describe,
-                                     .req = doc->req,
+                                     .req = req,
                                      .plan = plan,
                                      .versions = buf_str(&versions)};
     recipe_put_line(&text, line);
     recipe_put_ini(&text, &ini, unset);
-    plan->recipe.unset = has_rule(project, RULE_MESSAGE_CODES) && unset->len > 0 ? buf_str(unset) : NULL;
+    plan->recipe.unset = unset->len > 0 ? buf_str(unset) : NULL;
     variables_mask(&project->secrets, &ini);
     plan->recipe.line = buf_str(line);
     keep_log(project->owner->config.store, &ini, &plan->recipe.ini);
@@ -321,6 +320,12 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
                             .python = prepared->python[0] ? prepared->python : NULL,
                             .services = prepared->services,
                             .replacing = doc_words_of(&project->prepared->replacing),
+                            .replaced = doc_words_of(&project->prepared->replaced),
+                            .copies = doc_words_of(&project->prepared->copies),
+                            .unchanged = doc_words_of(&project->prepared->unchanged),
+                            .misplaced = project->prepared->misplaced,
+                            .remedy = project->prepared->remedy,
+                            .is_over_limit = prepared->is_over_limit && prepared->setup.message,
                             .recipe = {.choices = prepare_choices(prepared),
                                        .is_built = prepare_is_built(prepared),
                                        .migration = prepared->migration,
@@ -328,23 +333,12 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
                             .lacks_tools = find_lack_of_tools(project),
                             .modules = modules,
                             .module_count = module_count};
-    if (has_rule(project, RULE_FILE_EVIDENCE)) {
-        plan.replaced = doc_words_of(&project->prepared->replaced);
-        plan.misplaced = project->prepared->misplaced;
-        plan.remedy = project->prepared->remedy;
-    }
-    if (has_rule(project, RULE_HANDED_OUT_COPIES)) {
-        plan.copies = doc_words_of(&project->prepared->copies);
-        plan.unchanged = doc_words_of(&project->prepared->unchanged);
-    }
-    if (has_rule(project, RULE_LIST_KINDS)) {
+    if (find_pytest_request(project)) {
         plan.recipe.list = list_number(prepared->list);
         plan.recipe.is_locked = prepared->describe.is_locked;
+        plan.recipe.is_date_open = prepare_is_date_open(prepared);
     }
-    plan.recipe.is_date_open =
-        has_rule(project, RULE_AS_DECLARED) && prepare_is_date_open(prepared);
-    plan.is_over_limit = prepared->is_over_limit && plan.setup.message && has_rule(project, RULE_UNMARKED_LIMITS);
-    add_rules(project, prepared, &plan);
+    add_collection(project, prepared, &plan);
     __attribute__((cleanup(divide_fini))) struct division division = {0};
     add_parts(project, prepared, notes, &division, &plan);
     struct versions_basis basis = {0};

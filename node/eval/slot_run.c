@@ -417,24 +417,24 @@ static uint32_t find_repeat_causes(const struct work *work)
     return known ? known : REPEAT_ALONE;
 }
 
-/* Sets the members of `spec` that decide on repeats. */
-static void set_repeat_rules(const struct slot_run *self, const struct doc_req *req,
-                             struct session_spec *spec)
+/* Sets the fields of `spec` that decide on repeats. The shortcuts apply only without an
+ * instructor's tests. */
+static void set_repeat_policy(const struct slot_run *self, const struct doc_req *req,
+                              struct session_spec *spec)
 {
-    bool lasts = doc_own_tests_have(req, RULE_LASTING_PROCESSES);
-    spec->order = next_run_order(self->modules[self->first]->work.order,
-                                 doc_own_tests_have(req, RULE_ORDER_BY_LENGTH));
+    bool is_ungraded = !doc_has_given_tests(req);
+    spec->order = next_run_order(self->modules[self->first]->work.order, is_ungraded);
     spec->is_independent = project_is_independent(self->project);
     spec->counts_disturbed = self->project->owner->config.counts_disturbed;
-    spec->outlasts_failures = lasts && !doc_options_may_stop(&req->options);
-    spec->may_skip_order = doc_own_tests_have(req, RULE_BRIEF_LOAD_REPEATS);
-    spec->counts_wall_start = lasts;
-    spec->unknown_ms = lasts && req->project_count == 1 ? LONE_UNKNOWN_MS : 0;
+    spec->outlasts_failures = is_ungraded && !doc_options_may_stop(&req->options);
+    spec->may_skip_order = is_ungraded;
+    spec->counts_wall_start = is_ungraded;
+    spec->unknown_ms = is_ungraded && req->project_count == 1 ? LONE_UNKNOWN_MS : 0;
 }
 
 static struct neighbours *choose_neighbours(struct project *project, const struct doc_req *req)
 {
-    if (!req->options.is_mirror || !rules_apply(req, RULE_NEIGHBOURS))
+    if (!req->options.is_mirror)
         return NULL;
     project->neighbours.are_unwanted = project_is_independent(project);
     project->neighbours.is_unordered = unordered_is_asked(&req->options);
@@ -479,14 +479,13 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
                                 .suite = suite,
                                 .known_ms = known_ms,
                                 .bond = bond,
-                                .lengths =
-                                    doc_own_tests_have(doc->req, RULE_OWN_LENGTHS) ? lengths : NULL,
+                                .lengths = doc_has_given_tests(doc->req) ? NULL : lengths,
                                 .slices = slices,
                                 .modules = modules,
                                 .repeat_causes = causes,
                                 .may_pass_on = may_pass_on,
                                 .alike = alike};
-    set_repeat_rules(self, doc->req, &spec);
+    set_repeat_policy(self, doc->req, &spec);
     for (uint32_t m = 0; m < plan->module_count; m++) {
         const char *path = plan->modules[m].path;
         size_t at = self->first + spec.module_count;

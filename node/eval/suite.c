@@ -64,7 +64,7 @@ static struct job_points *list_points(const struct doc_grading *grading, size_t 
 }
 
 /* Returns an owned list of the instructor's modules and other files. If there are too many, it has
- * only the Python files. Tests of earlier releases may have more of those: their list is empty,
+ * only the Python files. If stored tests have too many of those as well, the list is empty,
  * which stands for the whole folder of tests. */
 static const char **list_files(const struct doc_grading *grading, size_t *count)
 {
@@ -116,16 +116,8 @@ const struct job_given *suite_rules_init(struct suite_rules *self,
     given->has_settings = grading->has_settings;
     given->has_credit = doc_has_format(grading);
     given->loads_own_plugins = grading->loads_own_plugins;
-    given->has_real_runners = rules_apply_to_tests(grading, RULE_REAL_RUNNERS);
-    given->blocks_plugins = rules_apply_to_tests(grading, RULE_NO_STUDENT_PLUGINS);
-    given->finds_standard_names = rules_apply_to_tests(grading, RULE_STANDARD_NAMES);
-    given->reports_missing = rules_apply_to_tests(grading, RULE_CLASS_SYMPTOMS);
     given->folder = grading->folder;
-    given->seeds_faker = rules_apply_to_tests(grading, RULE_SEEDED_FAKER);
-    given->compares_folders = rules_apply_to_tests(grading, RULE_EQUAL_FOLDERS);
     given->keeps_ids = doc_keeps_ids(grading);
-    if (!rules_apply_to_tests(grading, RULE_SEEDED_TESTS))
-        return given;
     given->seed = derive_seed(rules_seed(grading), given->is_whole ? SUITE_VISIBLE : suite_id);
     if (given->is_whole && suite_id == SUITE_HIDDEN)
         given->hidden_seed = derive_seed(rules_seed(grading), suite_id);

@@ -39,7 +39,6 @@ static void put_question(const struct submit *self, const struct given *given, s
     struct setting_value timeout = setting_resolve(&sources, SETTING_TEST_TIMEOUT);
     json_out_init(json, out);
     json_out_open_object(json);
-    json_out_key_bool(json, "has_real_runners", rules_have(self->rules, RULE_REAL_RUNNERS));
     json_out_key_bool(json, "has_solution", has_own_solution(self, given) || earlier->has_solution);
     json_out_key_array(json, "modules");
     for (size_t i = 0; i < given->module_count; i++)
@@ -68,8 +67,6 @@ static int start_survey(struct submit *self, const struct submit_facts *facts,
         return 0;
     self->rules = rules_choose(self->input.seed ? RULES_FOR_NEW_TESTS : RULES_FOR_UPLOAD,
                                rules_of_mesh(facts->version), self->input.rules);
-    if (!rules_have(self->rules, RULE_PYTEST_TOML))
-        given_ignore_toml(tests->given);
     put_question(self, tests->given, &self->question);
     *out = (struct submit_effect){
         .kind = SUBMIT_SURVEY, .tests = tests, .question = buf_str(&self->question)};

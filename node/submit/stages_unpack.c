@@ -30,12 +30,11 @@ static enum submit_archive archive_of(const struct submit *self)
 
 /* Returns whether the project's bundle gets a listing of its files, against which `pytest --mesh`
  * can later send only changes. A listing changes the tree's hash, so a rerun adds one only if it
- * reuses no results and takes the current rules (rerun_delta.c). */
-static bool needs_listing(const struct submit *self, const struct submit_facts *facts)
+ * reuses no results (rerun_delta.c). */
+static bool needs_listing(const struct submit *self)
 {
     const struct submit_input *input = &self->input;
-    bool may_begin = input->options.layout == INTAKE_LAYOUT_WHOLE &&
-                     facts->version >= rules_first_version(RULE_FILE_LISTINGS);
+    bool may_begin = input->options.layout == INTAKE_LAYOUT_WHOLE;
     if (input->kind != SUBMIT_RERUN)
         return may_begin && input->kind == SUBMIT_ARCHIVE && !input->has_archive[SUBMIT_TESTS];
     return self->changed.is_listed || (may_begin && input->rerun.has_changes &&
@@ -63,6 +62,7 @@ static int unpack_archive(struct submit *self, const struct submit_facts *facts,
         const char *const *out;
     } removed = {.in = input->rerun.removed};
     bool has_changes = archive == SUBMIT_PROJECTS && input->rerun.has_changes;
+    (void)facts;
     if (input->options.is_exact && !may_be_exact(self))
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-option",
                           "options: exact needs an archive with the layout whole, and is not "
@@ -88,7 +88,7 @@ static int unpack_archive(struct submit *self, const struct submit_facts *facts,
                    .is_exact = input->options.is_exact,
                    .paths = input->options.doc.paths,
                    .path_count = input->options.doc.path_count,
-                   .lists = archive == SUBMIT_PROJECTS && needs_listing(self, facts),
+                   .lists = archive == SUBMIT_PROJECTS && needs_listing(self),
                    .is_base_listed = has_changes && self->changed.is_listed,
                    .removed = removed.out,
                    .removed_count = input->rerun.removed_count}};

@@ -76,7 +76,7 @@ class Module(NamedTuple):
     points: float | None = None  # the module's maximum, if its tests are known only at run time
     is_ordinary: bool = False  # a Python file that pytest collects as usual; else cases() has its tests
     replays: bool = False      # For an ordinary hidden part: the visible tests between its tests run too, unreported.
-    run: str = ""              # names its complete run; needs `Tree.has_real_runners`
+    run: str = ""              # names its complete run
 
 
 class Found(NamedTuple):
@@ -110,13 +110,10 @@ class Tree:
     testmesh.ini, and `hidden` the visibility for each row of [hidden]."""
 
     def __init__(self, root: str, modules: Sequence[str] = (), rows: Sequence[Sequence[Any]] = (),
-                 settings_path: str = "", test_timeout: float | None = None, has_real_runners: bool = True,
-                 has_solution: bool = False, gone: Sequence[str] = ()) -> None:
+                 settings_path: str = "", test_timeout: float | None = None, has_solution: bool = False,
+                 gone: Sequence[str] = ()) -> None:
         """`rows` are the entries of testmesh.ini, each starting with section, key, value and line number."""
         self.root = root
-        # True if tests run in the original tools, such as a Jupyter kernel. False for tests that were stored when
-        # testmesh only imitated those tools; their marks must not change.
-        self.has_real_runners = has_real_runners
         self.has_solution = has_solution  # the instructor has sent or named a model solution
         self.modules = list(modules)  # the paths of the files that are named like pytest modules
         self.gone = gone  # the files of the previous tests, after their formats' changes, that this folder lacks
@@ -171,5 +168,3 @@ class Job(NamedTuple):
     tell: Callable[..., None]    # (item, **values): records a test's points, score, title or visibility
     withhold: Callable[[Any], None]  # (item): the project gets no mark, as the failure may not be its fault
     restart_clock: Callable[..., None]  # (item, may_interrupt=False): the running test gets its whole time limit again
-    has_real_runners: bool  # as in Tree
-    seeds_faker: bool = False  # the rule SEEDED_FAKER

@@ -20,14 +20,12 @@ PACKAGE = "testmesh_formats"
 
 
 def run(module: str, arguments: Sequence[str], grades: Any, plugins: Sequence[object] = (),
-        keeps_vault: bool = True, has_real_runners: bool = True,
-        left_out: Sequence[str] = (), own_plugins: str = "") -> tuple[int, list[str]]:
+        keeps_vault: bool = True, left_out: Sequence[str] = (), own_plugins: str = "") -> tuple[int, list[str]]:
     """Runs `module` in the current folder with the same steps as the harness. Returns pytest's exit status and the
     notes.
 
-    `grades` is the module that records points. If the tree has a vault (the folder with the formats' stored data), its
-    value of `has_real_runners` wins. The modules in `left_out` do not run; naming the hidden ones gives the second run,
-    from which students get their messages.
+    `grades` is the module that records points. The modules in `left_out` do not run; naming the hidden ones gives the
+    second run, from which students get their messages.
     """
     import pytest
 
@@ -38,10 +36,9 @@ def run(module: str, arguments: Sequence[str], grades: Any, plugins: Sequence[ob
     if has_vault:
         with open(os.path.join(jobs.VAULT, "formats.json"), "rb") as file:
             index = json.load(file)
-        has_real_runners = index.get("has_real_runners", False)
         modules = [other for other in jobs.find_run(index, module) if other not in left_out] or modules
-    project_formats = surveys.survey_project(root, has_real_runners)[0]
-    state = jobs.read_vault(root, modules, has_vault, project_formats, has_real_runners)
+    project_formats = surveys.survey_project(root)[0]
+    state = jobs.read_vault(root, modules, has_vault, project_formats)
     if not keeps_vault:
         jobs.delete_vault(root)
     jobs.prepare(root, state)

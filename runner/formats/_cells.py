@@ -31,7 +31,7 @@ class Outcome(NamedTuple):
     error: str = ""           # the summary and traceback of its exception; "" if it raised none
     value: str | None = None  # the text of its last expression
     stderr: str = ""          # the beginning of its standard error, warnings included
-    stdout: str = ""          # the beginning of its standard output; "" if the cell ran in the test process
+    stdout: str = ""          # the beginning of its standard output
 
 
 def register_source(name: str, source: str) -> None:
@@ -40,14 +40,14 @@ def register_source(name: str, source: str) -> None:
 
 
 @contextlib.contextmanager
-def time_limit(root: str, first: signal.Signals) -> Iterator[None]:
-    """Interrupts the block when the signal `first` arrives, and then every REPEAT_S until the block ends.
+def time_limit(root: str) -> Iterator[None]:
+    """Interrupts the block when SIGINT arrives, and then every REPEAT_S until the block ends.
 
-    TimeLimit is raised only while a doctest or code below `root` is on the stack. SIGINT interrupts any code, as in
-    Jupyter.
+    SIGINT interrupts any code, as in Jupyter. The repeats raise TimeLimit only while a doctest or code below `root` is
+    on the stack.
     """
     def ring(number: int, frame: FrameType | None) -> None:
-        if number == first:
+        if number == signal.SIGINT:
             before.setdefault(signal.SIGALRM, signal.signal(signal.SIGALRM, ring))
             signal.setitimer(signal.ITIMER_REAL, REPEAT_S, REPEAT_S)
         while frame:
@@ -55,7 +55,7 @@ def time_limit(root: str, first: signal.Signals) -> Iterator[None]:
                 raise TimeLimit(INTERRUPTED)
             frame = frame.f_back
 
-    before = {first: signal.signal(first, ring)}
+    before = {signal.SIGINT: signal.signal(signal.SIGINT, ring)}
     try:
         yield
     finally:

@@ -273,7 +273,7 @@ def read_job(tree: Tree, path: str, job: Table, variables: Table, classic: list[
         if grader and grader.group(1):
             test = Fields(path, number, {"test-name": name, **inputs}, "test-name")
             steps.append(read_action(test, grader.group(1).lower(), warnings))
-            if steps[-1].kind == PYTEST and tree.has_real_runners:
+            if steps[-1].kind == PYTEST:
                 steps[-1] = steps[-1]._replace(variables=read_variables(
                     test.place, {**variables, **table(job.get("env")), **table(row.get("env"))}, warnings))
             if reported and not is_reported:
@@ -291,7 +291,7 @@ def read_job(tree: Tree, path: str, job: Table, variables: Table, classic: list[
             step = read_preparation(row, name, {**variables, **table(job.get("env"))})
             place = '%s, step "%s"' % (path, name)
             is_missed = not step and any(GRADER.match(str(each.get("uses"))) for each in rows[number:])
-            if tree.has_real_runners and is_missed and _installation.read_script(tree, place, str(row["run"])):
+            if is_missed and _installation.read_script(tree, place, str(row["run"])):
                 raise Refusal(place + ": it installs the project, but depends on GitHub Actions; move the installation "
                               "to a step without `if`, `shell`, expressions and GitHub's variables")
             steps += [step] if step else []

@@ -1,7 +1,7 @@
 """A pytest plugin that scores tests with Gradescope's decorators by the rules of its JSONTestRunner.
 
-gradescope.py uses it in place of _unittest.py for tests that unittest cannot load, and for tests that an earlier
-release has stored. `job.data` holds the settings that gradescope.py found at the upload.
+gradescope.py uses it in place of _unittest.py for tests that unittest cannot load. `job.data` holds the settings that
+gradescope.py found at the upload.
 """
 from __future__ import annotations
 

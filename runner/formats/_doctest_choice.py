@@ -15,7 +15,7 @@ import builtins
 import fnmatch
 import posixpath
 import re
-from typing import Callable, Iterable, Iterator, NamedTuple
+from typing import Iterable, Iterator, NamedTuple
 
 from . import Tree, load_tests
 from ._doctest_settings import Settings
@@ -39,13 +39,10 @@ class Choice:
         self.is_fallback = not certain and not tree.modules
         self.chosen = [path for path in self.others if not is_helper(tree, suite, path) and (
             path in suite.files or not ONLY_IF_NAMED.fullmatch(path))] if self.is_fallback else certain
-        self.read: Callable[[str], str] = tree.text
         self.starts: dict[str, str] = {}  # by path, how the instructor's own file is loaded: "import" or "script"
         self.flags: dict[str, str] = {}   # by path: a text that names the default flags
         self.kept: set[str] = set()       # files that stay in the tree
         self.warnings: list[str] = []
-        if not tree.has_real_runners:
-            return
         settings = Settings(tree, suite)
         self.read = settings.read
         self.calls = {path: list(list_calls(module, stem_of(path))) for path, module in suite.files.items()}

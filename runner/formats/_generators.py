@@ -104,16 +104,15 @@ class Libraries:
     `owner.root` is the project's folder, and `owner.is_given(path)` says whether a file is the instructor's.
     """
 
-    def __init__(self, scopes: Scopes, owner: Any, seeds_faker: bool) -> None:
+    def __init__(self, scopes: Scopes, owner: Any) -> None:
         self.scopes, self.owner = scopes, owner
         # pytest-randomly is obeyed only if the instructor has set its seed, since a single project may have installed
         # it.
         self.obeys_randomly = False
         self.patches = {"random": self._patch_random, "numpy.random": self._patch_numpy,
                         "hypothesis.core": self._patch_hypothesis,
-                        "hypothesis.internal.conjecture.providers": self._patch_constants}
-        if seeds_faker:
-            self.patches["faker.generator"] = self._patch_faker
+                        "hypothesis.internal.conjecture.providers": self._patch_constants,
+                        "faker.generator": self._patch_faker}
         self.wrappers = {"random"}  # packages that seed a generator on behalf of their caller
 
     def watch_imports(self, loaders: Sequence[Any], enter_file: EnterFile) -> None:

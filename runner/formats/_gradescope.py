@@ -206,8 +206,7 @@ def read_script(tree: Tree, script: str) -> Route:
             reasons.insert(0, "it has the line %s" % shorten(line))
             route = Route(script)
             break
-        replaced += [name for name in copied if name in helpers or (
-            tree.has_real_runners and name in tree.paths and not name.endswith(".py"))]
+        replaced += [name for name in copied if name in helpers or (name in tree.paths and not name.endswith(".py"))]
         reasons += ["%s may replace %s" % (shorten(line), path) for name in copied if name not in helpers
                     for path in helpers
                     if fnmatch.fnmatchcase(path.split("/")[0], name) and ("/" not in path or name != "*")]
@@ -225,8 +224,6 @@ def read_script(tree: Tree, script: str) -> Route:
 def explain_folders(tree: Tree, runner: Runner, replaced: Collection[str]) -> str:
     """Returns why the tests need the real folders of /autograder, or "". When tests run directly, `source` is only a
     link, and `submission` lacks files that have the same name as one of the instructor's."""
-    if not tree.has_real_runners:
-        return ""
     for path, text in list_python(tree).items():
         if path == runner.path or "gradescope_utils/" in path:
             continue

@@ -1,18 +1,16 @@
 """Runs the cells of a notebook in the test process, with IPython and without a Jupyter kernel.
 
-notebooks.py uses Session when a test imports a notebook. InProcessKernel serves nbgrader and otter tests that were
-stored before testmesh used real kernels, whose marks must not change.
+notebooks.py uses Session when a test imports a notebook.
 """
 from __future__ import annotations
 
 import contextlib
 import os
-import signal
 import subprocess
 import sys
 import warnings
 from types import ModuleType
-from typing import Any, Iterator, TextIO
+from typing import Any, TextIO
 
 from IPython.core.compilerop import CachingCompiler
 from IPython.core.displayhook import DisplayHook
@@ -20,10 +18,7 @@ from IPython.core.displaypub import DisplayPublisher
 from IPython.core.interactiveshell import InteractiveShell
 from traitlets.config import Config
 
-from . import Job, _cells
-from ._cells import CELL, Outcome, register_source
-
-STDERR_KEPT = 2000
+from ._cells import CELL, register_source
 
 
 class Compiler(CachingCompiler):
@@ -40,15 +35,14 @@ class Compiler(CachingCompiler):
         return super().ast_parse("\n" * self.offset + source, filename, symbol)
 
 
-class ValueHook(DisplayHook):
-    """Keeps the text of a cell's last expression, and prints nothing."""
-    text: str | None = None
+class NoValue(DisplayHook):
+    """Does not print the value of a cell's last expression."""
 
     def write_output_prompt(self) -> None:
         pass
 
     def write_format_data(self, format_dict: dict[str, Any], md_dict: Any = None) -> None:
-        self.text = format_dict.get("text/plain")
+        pass
 
 
 class NoDisplay(DisplayPublisher):
@@ -87,22 +81,6 @@ class Shell(InteractiveShell):
         self.user_ns["_exit_code"] = done.returncode
 
 
-class Tee:
-    """Replaces sys.stderr while a cell runs, and keeps the beginning of the text. Libraries keep references to the
-    stream, so one object serves all cells."""
-
-    def __init__(self) -> None:
-        self.stream: TextIO = sys.stderr
-        self.text = ""
-
-    def write(self, text: str) -> int:
-        self.text += text[:STDERR_KEPT - len(self.text)]
-        return self.stream.write(text)
-
-    def __getattr__(self, name: str) -> Any:
-        return getattr(self.stream, name)
-
-
 class Session:
     """An IPython shell for the notebook at the absolute `path`. Its variables are the globals of `module`."""
 
@@ -114,24 +92,20 @@ class Session:
             for category in (DeprecationWarning, PendingDeprecationWarning, ImportWarning, ResourceWarning):
                 warnings.simplefilter("ignore", category)
             Shell.clear_instance()
-            self.shell = Shell.instance(user_module=module, compiler_class=Compiler, displayhook_class=ValueHook,
+            self.shell = Shell.instance(user_module=module, compiler_class=Compiler, displayhook_class=NoValue,
                                         display_pub_class=NoDisplay, xmode="Minimal",
                                         config=Config({"HistoryManager": {"enabled": False}}))
             self.filters = list(warnings.filters)
         self.shell.register_magic_function(lambda line: None, magic_name="autosave")  # only kernels have it
         vars(module).pop("open", None)  # IPython's wrapper would hide a mock of the built-in one
-        self.stderr = Tee()
         self.warned: set[str] = set()
 
     def run(self, number: int, source: str) -> BaseException | None:
         """Runs a cell, and returns the exception that it raised, or None."""
-        shell: Any = self.shell  # Its compiler and display hook are our subclasses.
-        shell.error = shell.displayhook.text = None
+        shell: Any = self.shell  # Its compiler is our subclass.
+        shell.error = None
         shell.compile.name, shell.compile.source = "%s%s%d" % (self.path, CELL, number), source
-        self.stderr.text = ""
-        if sys.stderr is not self.stderr:
-            self.stderr.stream = sys.stderr
-        with warnings.catch_warnings(), contextlib.redirect_stderr(self.stderr):  # type: ignore[type-var]
+        with warnings.catch_warnings(), contextlib.redirect_stderr(sys.stderr):  # the cell may replace the stream
             warnings.filters[:], warnings.showwarning = self.filters, self.warn  # type: ignore[index]
             result = shell.run_cell(source, store_history=True)
             self.filters = list(warnings.filters)
@@ -145,39 +119,3 @@ class Session:
         if text not in self.warned:
             self.warned.add(text)
             sys.stderr.write(text)
-
-
-class InProcessKernel:
-    """Has the interface of _kernel.Kernel, but runs the notebook in this process, as __main__ and in its own folder."""
-    # Always empty, as there is no kernel process that could die.
-    death = ""
-
-    def __init__(self, job: Job, path: str) -> None:
-        self.job, self.path = job, path
-        os.chdir(os.path.dirname(os.path.join(job.root, path)))
-        sys.path.insert(0, os.getcwd())
-        self.session: Any = Session(ModuleType("__main__"), os.path.join(job.root, path))
-        self.item = None
-        self.generators: list[tuple[Any, Any]] = []
-
-    @contextlib.contextmanager
-    def limit(self, item: Any) -> Iterator[None]:
-        """Gives the block the whole time limit of the test `item`. The node measures the time, and sends SIGURG."""
-        with _cells.time_limit(self.job.root, signal.SIGURG):
-            self.job.restart_clock(item, may_interrupt=True)
-            yield
-
-    def run(self, item: Any, number: int, source: str, scope: str = "") -> Outcome:
-        """Runs a cell, and ignores `scope`. The harness reseeds the generators for each test, so their states are
-        restored here to give the whole notebook one random sequence."""
-        if item is not self.item:
-            for restore, state in self.generators:
-                restore(state)
-        self.item = item
-        with self.limit(item):
-            error = self.session.run(number, source)
-        libraries = (("random", "getstate", "setstate"), ("numpy.random", "get_state", "set_state"))
-        self.generators = [(getattr(sys.modules[library], put), getattr(sys.modules[library], get)())
-                           for library, get, put in libraries if hasattr(sys.modules.get(library), get)]
-        text = "" if error is None else _cells.format_error(error, self.job.root, "%s%s%d" % (self.path, CELL, number))
-        return Outcome(text, self.session.shell.displayhook.text, self.session.stderr.text)

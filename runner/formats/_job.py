@@ -24,7 +24,7 @@ PR_SET_DUMPABLE = 4
 
 
 def read_vault(root: str, modules: Sequence[str], has_vault: bool, project_formats: Sequence[str],
-               has_real_runners: bool = True, is_complete: bool = False) -> State:
+               is_complete: bool = False) -> State:
     """Reads the stored data of `modules`, writes their concealed files into the tree, and returns the job's state.
 
     `project_formats` are formats that the project's own files call for. With `is_complete`, it also reads the hidden
@@ -51,7 +51,7 @@ def read_vault(root: str, modules: Sequence[str], has_vault: bool, project_forma
     is_isolated = len(own) == len(paths) and all(index["formats"][name]["is_isolated"] for name in own.values())
     active = {**dict.fromkeys(project_formats), **{name: each["data"] for name, each in index["formats"].items()}}
     return {"formats": {name: data for name, data in active.items() if not is_isolated or name in own.values()},
-            "parts": parts, "own": own, "given": index["given"], "notes": [], "has_real_runners": has_real_runners,
+            "parts": parts, "own": own, "given": index["given"], "notes": [],
             "hidden": {untwin(path): each["hidden"] for path, each in stored.items()},
             "modules": list(modules), "run": [path for path in dict.fromkeys(map(untwin, run)) if path in paths],
             "is_twin": all(module.startswith(TWIN) for module in modules) and bool(stored),
@@ -99,8 +99,7 @@ def list_jobs(root: str, state: State, grades: Any, restart_clock: Callback) -> 
         modules = [Module(**part)._replace(tests=[Test(*test) for test in part["tests"]])
                    for owner, part in state["parts"] if owner == name]
         yield name, importlib.import_module("." + name, PACKAGE), Job(
-            root, data, modules, state["given"], state["notes"].append, grades.tell, grades.withhold, restart_clock,
-            state["has_real_runners"], state.get("seeds_faker", False))
+            root, data, modules, state["given"], state["notes"].append, grades.tell, grades.withhold, restart_clock)
 
 
 def prepare(root: str, state: State) -> None:

@@ -92,8 +92,7 @@ class Kernel:
 
             client = Client(self._on_message)
             config.add_cleanup(client.close)
-            client.start(self.job.root, os.path.dirname(os.path.join(self.job.root, self.path)), self.seed,
-                         self.job.seeds_faker)
+            client.start(self.job.root, os.path.dirname(os.path.join(self.job.root, self.path)), self.seed)
             self.client = client
         except Exception as error:
             own = [path for path in Tree(self.job.root).paths

@@ -67,11 +67,11 @@ class Client(NotebookClient):
         self.loop = asyncio.new_event_loop()
         self.folder = tempfile.mkdtemp()
 
-    def start(self, root: str, directory: str, seed: int, seeds_faker: bool) -> None:
+    def start(self, root: str, directory: str, seed: int) -> None:
         """Starts the kernel in `directory`, and waits until it is ready. If it exits, raises RuntimeError with its
         output."""
         specs, address = Specs(), os.path.join(self.folder, "socket")
-        specs.program = LAUNCH % [*os.path.split(sys.modules[PACKAGE].__path__[0]), root, seed, seeds_faker]
+        specs.program = LAUNCH % [*os.path.split(sys.modules[PACKAGE].__path__[0]), root, seed]
         self.km = AsyncKernelManager(
             kernel_spec_manager=specs, connection_file=os.path.join(self.folder, "kernel.json"), log=self.log,
             transport="ipc", ip=address if len(os.fsencode(address)) <= SOCKET_PATH_MAX else "@" + os.urandom(16).hex())

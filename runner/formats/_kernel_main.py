@@ -32,7 +32,7 @@ class Hooks:
     """Patches the kernel to run our code around each cell. The metadata of a request has the cell's `place`, its name
     in tracebacks, and its `scope`, a text that selects its random seed."""
 
-    def __init__(self, kernel: Any, root: str, seed: int, seeds_faker: bool) -> None:
+    def __init__(self, kernel: Any, root: str, seed: int) -> None:
         self.kernel, self.root, self.seed = kernel, root, seed
         self.stdout = sys.stdout
         self.request: Any = None
@@ -42,7 +42,7 @@ class Hooks:
         self.scopes = _generators.Scopes(seed)
         # A seed in any cell counts as the instructor's: exercises often tell students to set it.
         owner = SimpleNamespace(root=root + os.sep, is_given=lambda path: path.startswith((root + os.sep, "<")))
-        Libraries(self.scopes, owner, seeds_faker).watch_imports([SourceFileLoader], lambda file: lambda: None)
+        Libraries(self.scopes, owner).watch_imports([SourceFileLoader], lambda file: lambda: None)
         shell = kernel.shell
         self.show, shell._showtraceback = shell._showtraceback, self._show_error
         self.parse, shell.compile.ast_parse = shell.compile.ast_parse, self._parse
@@ -62,7 +62,7 @@ class Hooks:
     def limit(self, scope: str) -> Iterator[None]:
         """Makes a cell, or a test within a cell, interruptible at the time limit. If `scope` is not empty, the block
         gets random numbers that are derived from it."""
-        with _cells.time_limit(self.root, signal.SIGINT):
+        with _cells.time_limit(self.root):
             if scope:
                 self.scopes.enter(_generators.derive(self.seed, scope), self.scopes.read_seeded())
             try:
@@ -122,7 +122,7 @@ class Hooks:
                 self.refused += [value for value in frame.f_locals.values() if type(value) is CoroutineType]
 
 
-def main(root: str, seed: int, seeds_faker: bool) -> None:
+def main(root: str, seed: int) -> None:
     """Runs the kernel like `python -m ipykernel_launcher`. Only errors during startup go to the process's standard
     error."""
     global hooks
@@ -139,7 +139,7 @@ def main(root: str, seed: int, seeds_faker: bool) -> None:
             app = IPKernelApp.instance()
             app.initialize()
             del sys.modules["debugpy"]
-            hooks = Hooks(app.kernel, root, seed, seeds_faker)
+            hooks = Hooks(app.kernel, root, seed)
         except BaseException:
             traceback.print_exc(file=errors)
             errors.flush()

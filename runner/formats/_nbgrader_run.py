@@ -44,7 +44,7 @@ class Run:
         self.path = find_notebook(job.root, module.path)
         self.tested = set(module.data["ids"].values())
         student = _notebook.read(job.root, self.path)
-        skipped = {cell.number for cell in student.cells if job.has_real_runners and cell.is_skipped}
+        skipped = {cell.number for cell in student.cells if cell.is_skipped}
         self.pending = [(number, name, source) for number, name, source in merge_cells(student, module.data["cells"])
                         if number not in skipped or name in self.tested]
         self.numbers = {name: number for number, name, _ in self.pending}
@@ -52,7 +52,7 @@ class Run:
         self.errors: list[str] = []  # the errors of cells that are not tests
         self.kernel = self.make_kernel()
 
-    def make_kernel(self) -> Any:
+    def make_kernel(self) -> Kernel:
         """Puts the instructor's support files beside the notebook, and returns a kernel for it."""
         job, (folder, own) = self.job, os.path.split(self.path)
         if folder:
@@ -60,11 +60,7 @@ class Run:
                 os.makedirs(os.path.dirname(os.path.join(job.root, folder, path)), exist_ok=True)
                 shutil.copy(os.path.join(job.root, path), os.path.join(job.root, folder, path))
         os.environ["NBGRADER_EXECUTION"] = "autograde"
-        if not job.has_real_runners:
-            from ._ipython import InProcessKernel
-
-            return InProcessKernel(job, self.path)
-        for name in job.data["usable"].keys() - {own}:
+        for name in job.data.get("usable", {}).keys() - {own}:  # the first vaults lack this key
             write_helper_notebook(os.path.join(job.root, folder), name, **job.data["usable"][name])
         return Kernel(job, self.path, random.getrandbits(64))
 
@@ -77,7 +73,7 @@ class Run:
         while name not in self.outcomes:
             number, other, source = self.pending[0]
             scope = other if other and self.data["cells"][other][1] else ""
-            if other == name and self.job.has_real_runners:
+            if other == name:
                 scope += str(random.getrandbits(64))
             outcome = self.outcomes[other] = self.kernel.run(item, number, source, scope)
             del self.pending[0]
@@ -101,7 +97,7 @@ class Run:
         outcome, place = self.run_until(name, item), self.place(self.numbers[name])
         print(outcome.stdout, end="")
         if outcome.error:
-            print(outcome.stderr if self.job.has_real_runners else "", end="", file=sys.stderr)
+            print(outcome.stderr, end="", file=sys.stderr)
             if test.name == name or not self.is_hidden_error(name, outcome.error):
                 locked = [re.escape(self.place(number)) for other, number in self.numbers.items()
                           if other and self.data["cells"][other][1]]
@@ -123,10 +119,9 @@ def cases(job: Job, module: Module) -> Iterator[Case]:
     runs with the hidden test's seed."""
     ids, tests = module.data["ids"], list(module.tests)
     start = functools.lru_cache(maxsize=None)(lambda: Run(job, module))
-    if job.has_real_runners:
-        with contextlib.suppress(Failure):  # Each test raises the failure again when it runs.
-            numbers = start().numbers
-            tests.sort(key=lambda test: (numbers.get(ids[test.name], 0), test.name))
+    with contextlib.suppress(Failure):  # Each test raises the failure again when it runs.
+        numbers = start().numbers
+        tests.sort(key=lambda test: (numbers.get(ids[test.name], 0), test.name))
 
     def run(test: Test, item: Any) -> None:
         start().grade_cell(ids[test.name], test, item)

@@ -14,7 +14,7 @@ from typing import Any, Iterable, NamedTuple
 from . import Failure, Job, Tree, decode
 
 IPYTHON = "ipython"
-KERNEL = ("ipykernel", "nbclient")
+RUNNERS = (IPYTHON, "ipykernel", "nbclient")  # the packages that run cells in a Jupyter kernel
 # Packages by module name. Courses that use notebooks rarely list their packages, so these are installed when a cell
 # imports them. Any other name on an index may be an unrelated package.
 KNOWN_PACKAGES = {
@@ -134,14 +134,9 @@ def has_requirements(tree: Tree) -> bool:
     return any(posixpath.basename(path).lower() == "requirements.txt" for path in tree.paths)
 
 
-def list_runners(tree: Tree) -> list[str]:
-    """Returns the packages that are needed to run cells."""
-    return [IPYTHON, *KERNEL] if tree.has_real_runners else [IPYTHON]
-
-
 def make_starter(job: Job) -> object | None:
     """Returns the pytest plugin that starts Jupyter kernels, or None if the job needs no kernel."""
-    if not (job.has_real_runners and job.modules):
+    if not job.modules:
         return None
     from ._kernel import Starter
 
@@ -158,7 +153,7 @@ def warn_of_unknown(tree: Tree, sources: Iterable[str]) -> list[str]:
     """Returns a warning about imports that no known package provides, for tests without a requirements.txt. There is
     none before Python 3.10, which cannot list its standard modules."""
     own = {posixpath.splitext(part)[0] for path in tree.paths for part in path.split("/")}
-    unknown = list_imports(sources) - own - {*KNOWN_PACKAGES, *list_runners(tree), "IPython", "otter", "pytest"}
+    unknown = list_imports(sources) - own - {*KNOWN_PACKAGES, *RUNNERS, "IPython", "otter", "pytest"}
     names = sorted(unknown.difference(getattr(sys, "stdlib_module_names", unknown)))
     return ["the tests import %s; unless the students send these, name their packages in a requirements.txt, with "
             "all others" % ", ".join(names)] if names else []

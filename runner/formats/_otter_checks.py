@@ -1,4 +1,4 @@
-"""Runs the test cases of otter-grader in the process that has the submission's variables, normally the Jupyter kernel.
+"""Runs the test cases of otter-grader in the Jupyter kernel, which has the submission's variables.
 
 _otter_run.py drives it from the test process. The otter library itself is not used, because it reads hidden cases from
 files that the submission could read, too. A stub takes its name.
@@ -14,14 +14,15 @@ import random
 import re
 import sys
 from types import ModuleType
-from typing import Any, Callable, ContextManager
+from typing import Any, Callable
 
 from . import _cells
+from ._kernel_main import hooks
 from ._otter_tests import Check, Question, load_questions
 
 VERSION = "7.0.0"  # the version of otter-grader that is imitated
 
-checker: Checker  # the instance in a kernel process; start_in_kernel() sets it
+checker: Checker  # start_in_kernel() sets it
 
 
 def install_otter_stub(check: Callable[[str, dict[str, Any]], None]) -> None:
@@ -38,7 +39,7 @@ def install_otter_stub(check: Callable[[str, dict[str, Any]], None]) -> None:
 
     package, files = ModuleType("otter"), ModuleType("otter.test_files")
     vars(files).update(test_case=lambda *args, **kwargs: lambda function: function)
-    vars(package).update(Notebook=Notebook, test_files=files, __path__=[])
+    vars(package).update(Notebook=Notebook, test_files=files, __path__=[], __version__=VERSION)
     sys.modules.update({"otter": package, "otter.test_files": files})
 
 
@@ -57,16 +58,16 @@ def run_doctest(name: str, code: str, variables: dict[str, Any]) -> str | None:
 
 
 class Checker:
-    """Runs the cases of questions against the submission's `variables`.
+    """Runs the cases of questions against the submission's variables. `secret` is mixed into the random seeds of the
+    hidden cases.
 
-    Each case runs within the context `limit(key, check)`, where `key` names the question. `send_report` is called with
-    `key`, `number` and `message` before and after it. The message is "" before, and None after a pass.
+    It sends a report before and after each case, with the question's `key`, the case's `number` and a `message`. The
+    message is "" before, and None after a pass.
     """
 
-    def __init__(self, root: str, questions: dict[str, Question], variables: dict[str, Any],
-                 limit: Callable[[str, Check], ContextManager[None]], send_report: Callable[..., None]) -> None:
-        self.root, self.questions, self.variables, self.limit, self.send_report = \
-            root, questions, variables, limit, send_report
+    def __init__(self, questions: dict[str, Question], secret: int) -> None:
+        self.questions, self.secret = questions, secret
+        self.variables: dict[str, Any] = hooks.kernel.shell.user_ns
         install_otter_stub(self.check)
 
     def seed(self, seed: int, name: str | None) -> None:
@@ -86,16 +87,16 @@ class Checker:
             raise FileNotFoundError("Test %s does not exist" % key)
         functions: dict[str, Any] = {}
         for check in self.questions[key].checks:
-            self.send_report(key=key, number=check.number, message="")
+            hooks.send_report(key=key, number=check.number, message="")
             try:
-                with self.limit(key, check):
+                with hooks.limit(ascii((key, check.number, check.is_hidden and self.secret))):
                     message = self._run(key, check, functions, self.variables if variables is None else variables)
             except BaseException as error:  # the submission may exit, or be interrupted
-                message = _cells.format_error(error, self.root, self.questions[key].name)
-            self.send_report(key=key, number=check.number, message=message)
+                message = _cells.format_error(error, hooks.root, self.questions[key].name)
+            hooks.send_report(key=key, number=check.number, message=message)
 
     def _run(self, key: str, check: Check, functions: dict[str, Any], variables: dict[str, Any]) -> str | None:
-        question, path = self.questions[key], os.path.join(self.root, "tests", key + ".py")
+        question, path = self.questions[key], os.path.join(hooks.root, "tests", key + ".py")
         if question.source is None:
             return run_doctest(question.name, check.code, variables)
         if check.code not in functions:
@@ -108,15 +109,8 @@ class Checker:
 
 
 def start_in_kernel(questions: Any, secret: int) -> None:
-    """Creates the kernel's `checker` from the stored `questions`, before the first cell. `secret` is mixed into the
-    random seeds of the hidden cases."""
+    """Creates the kernel's `checker` from the stored `questions`, before the first cell."""
     global checker
-    from ._kernel_main import hooks
-
-    def limit(key: str, check: Check) -> ContextManager[None]:
-        return hooks.limit(ascii((key, check.number, check.is_hidden and secret)))
-
-    checker = Checker(hooks.root, load_questions(questions), hooks.kernel.shell.user_ns, limit, hooks.send_report)
-    vars(sys.modules["otter"])["__version__"] = VERSION
+    checker = Checker(load_questions(questions), secret)
     checker.variables["sys"] = sys  # otter's own first cells import sys and extend its path.
     sys.path.append(os.getcwd())

@@ -72,27 +72,18 @@ class Run:
         path = find_submission(job)
         self.cells = read_cells(job, path)
         self.given_code = given_code_pattern(job, path, self.cells)
-        if job.has_real_runners:
-            self.kernel: Any = Kernel(job, path, random.getrandbits(64), self.on_report)
-            return
-        from ._ipython import InProcessKernel
-        from ._otter_checks import Checker
-
-        self.kernel = InProcessKernel(job, path)
-        self.checker = Checker(job.root, self.questions, self.kernel.session.shell.user_ns,
-                               lambda *_: self.kernel.limit(self.item), lambda **report: self.on_report(report, ""))
+        self.kernel = Kernel(job, path, random.getrandbits(64), self.on_report)
 
     def run_all(self, item: Any) -> None:
         """Runs all cells and checks as a part of the test `item`, whose time limit applies to each."""
-        if self.job.has_real_runners:
-            source = "%sstart_in_kernel(%a, %d)" % (CHECKS, self.stored, random.getrandbits(64))
-            error = self.kernel.run(item, 0, source).error
-            if error:
-                self.job.withhold(item)
-                raise Failure("the tests could not be loaded into the Jupyter kernel, so there is no mark: " + error)
+        source = "%sstart_in_kernel(%a, %d)" % (CHECKS, self.stored, random.getrandbits(64))
+        error = self.kernel.run(item, 0, source).error
+        if error:
+            self.job.withhold(item)
+            raise Failure("the tests could not be loaded into the Jupyter kernel, so there is no mark: " + error)
         self.item = item
         for cell in self.cells:
-            if cell.kind == "code" and not (self.job.has_real_runners and cell.is_skipped):
+            if cell.kind == "code" and not cell.is_skipped:
                 self.seed(cell)
                 self.execute(cell.number, cell.source)
             for key in as_list(_notebook.table(cell.metadata, "otter").get("tests")):
@@ -109,11 +100,8 @@ class Run:
             self.errors.append(error)
 
     def call_checker(self, method: str, *arguments: object) -> None:
-        """Calls a method of the Checker, which is in the kernel if there is one."""
-        if self.job.has_real_runners:
-            self.execute(0, "%schecker.%s%a" % (CHECKS, method, arguments))
-        else:
-            getattr(self.checker, method)(*arguments)
+        """Calls a method of the Checker in the kernel."""
+        self.execute(0, "%schecker.%s%a" % (CHECKS, method, arguments))
 
     def seed(self, cell: Cell) -> None:
         if self.job.data["seed"] is not None and not cell.source.startswith("%%"):
@@ -143,9 +131,8 @@ def cases(job: Job, module: Module) -> Iterator[Case]:
     seed of a hidden test."""
     questions = load_questions(module.data["questions"])
     start = functools.lru_cache(maxsize=None)(lambda: Run(job, module.data["questions"]))
-    if job.has_real_runners:
-        with contextlib.suppress(Failure):  # Each test raises the failure again when it runs.
-            start()
+    with contextlib.suppress(Failure):  # Each test raises the failure again when it runs.
+        start()
 
     def run(key: str, numbers: list[int], item: Any) -> None:
         if not questions[key].is_all_or_nothing:  # the case's share of its function's points

@@ -5,7 +5,8 @@ The survey also rewrites the files that projects will get. Expected answers move
 a job deletes before any student code runs. It contains:
 
     formats.json   {"formats": {NAME: {"data", "is_isolated"}}, "modules": {PATH: number}, "given": [PATH],
-                    "packages": [str], "has_all_packages": bool and "has_real_runners": bool, each missing for false,
+                    "packages": [str], "has_all_packages": bool, or missing for false,
+                    "has_real_runners": true, which only `testmesh repro` of 0.8.0 reads,
                     "runs": [[the PATHs of a complete run, in its order]], or missing}
     NUMBER.json    one module: {"parts": {NAME: Module}, "hidden": [names of the tests in its hidden part]}
 
@@ -107,8 +108,7 @@ def list_runs(found: Mapping[str, Found], named: Iterable[str]) -> list[list[str
 
 
 def store_module(module: Module) -> dict[str, Any]:
-    """Returns a module as a dictionary for the vault. An empty "run" is omitted, because nodes of earlier releases fail
-    on a key that they do not know."""
+    """Returns a module as a dictionary for the vault. An empty "run" is omitted."""
     return {key: value for key, value in module._asdict().items() if key != "run" or value}
 
 
@@ -186,8 +186,7 @@ def write_tar(out: int, archive: str, sources: Mapping[str, str | bytes], root: 
             tar.addfile(info, io.BytesIO(source))
 
 
-def fill_vault(files: Files, found: Mapping[str, Found], named: Mapping[str, Mapping[str, Module]],
-               has_real_runners: bool) -> None:
+def fill_vault(files: Files, found: Mapping[str, Found], named: Mapping[str, Mapping[str, Module]]) -> None:
     def put(name: object, value: object) -> None:
         files.sources["%s/%s.json" % (VAULT, name)] = json.dumps(
             value, default=lambda data: base64.b64encode(data).decode()).encode()
@@ -197,7 +196,7 @@ def fill_vault(files: Files, found: Mapping[str, Found], named: Mapping[str, Map
                     "modules": {path: number for number, path in enumerate(named)},
                     "given": files.list_given(),
                     "runs": list_runs(found, named),
-                    "has_real_runners": has_real_runners,
+                    "has_real_runners": True,
                     "has_all_packages": any(each.has_all_packages for each in found.values()),
                     "packages": [line for each in found.values() for line in each.packages]})
     for number, (path, parts) in enumerate(named.items()):
@@ -231,7 +230,7 @@ def write_results(tree: Tree, found: Mapping[str, Found], out: int) -> dict[str,
               "submission": next((each.submission for each in entries if each.submission), None),
               "starters": [path for each in entries for path in each.starters],
               "has_solution": bool(solution)}
-    fill_vault(files, found, named, tree.has_real_runners)
+    fill_vault(files, found, named)
     files.write(out)
     if solution:
         write_tar(out, "solution.tar", solution, tree.root)
@@ -242,7 +241,7 @@ def find_unusual_modules(tree: Tree) -> dict[str, Any]:
     """If no file is named like a test module, returns the report's lists with each file that defines a test as one."""
     suite = Suite(tree)
     python = sorted((path for path in tree.paths if path.lower().endswith(".py")), key=os.fsencode)
-    modules = [] if tree.modules or not tree.has_real_runners else [
+    modules = [] if tree.modules else [
         path for path in python if path.endswith(".py") and os.path.basename(path) != "conftest.py" and
         suite.list_tests(path)]
     return {"modules": modules, "files": [path for path in python if path not in modules]} if modules else {}
@@ -314,7 +313,7 @@ def survey_project(root: str, has_real_runners: bool = True) -> tuple[list[str],
     """Returns the names of the formats that this project adds, the packages of all formats, notes, and whether the
     student may add no package."""
     index: dict[str, Any] = {"formats": {}, "packages": []}
-    tree = Tree(root, has_real_runners=has_real_runners)
+    tree = Tree(root)
     if os.path.isfile(os.path.join(root, VAULT, "formats.json")):
         index = json.loads(tree.read(VAULT + "/formats.json"))
     results = {name: each.survey_project(tree, index["formats"].get(name, {}).get("data"))

@@ -36,7 +36,7 @@ def survey(tree: Tree) -> Found | None:
         is_left = route.script and not gradescope.is_used(tree)
         return Found("Python tests (run_autograder is not run)", data={}) if is_left else None
     maximum = _gradescope.read_maximum(tree)
-    expected = Expected(tree) if tree.has_real_runners and gradescope.is_used(tree) else None
+    expected = Expected(tree) if gradescope.is_used(tree) else None
     weights = expected.find_maximum(route.script) if expected and not (maximum or tree.has_solution) else None
     text = tree.text(route.script)
     packages, warnings, is_complete = _gradescope.read_setup(tree, route.script)

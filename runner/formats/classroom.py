@@ -22,7 +22,7 @@ from typing import Any, Sequence
 
 from . import PACKAGE, Case, Failure, Found, Job, Module, Refusal, Test, Tree, _installation, _shell
 from . import _classroom_files as files
-from ._classroom_files import ACTION, CLASSROOM50, IO, JSON, PREPARE, PYTEST, RUN, Step
+from ._classroom_files import CLASSROOM50, IO, JSON, PREPARE, PYTEST, RUN, Step
 
 KEYS = ("classroom", "assignment")
 BUNDLE = ".classroom50-bundle"  # the folder for a Classroom 50 assignment's files; a job moves it out of the tree
@@ -42,7 +42,6 @@ BUILDS = re.compile(r"(gcc|g\+\+|cc|clang\+*|javac|rustc|cmake|chmod) [^;&|\n]*|
 # The packages in the image of the action python-grader. Its pytest does not support Python 3.12.
 IMAGE = {"pytest": ['~=7.2.2; python_version < "3.12"', '<9; python_version >= "3.12"'],
          "pytest-subtests": ["~=0.11.0"], "timeout-decorator": ["~=0.5.0"], "black": ["<=22.3.0"]}
-LEGACY_FIELDS = Step._fields.index("folder")  # Nodes of earlier releases know only this many fields of a Step.
 
 
 # The survey
@@ -55,7 +54,7 @@ def survey(tree: Tree) -> Found | None:
         return None
     if _shell.read_flag(tree, "classroom") is False:
         return Found("")
-    if tree.has_real_runners and not classroom50:
+    if not classroom50:
         for path in workflows:
             files.refuse_other_graders(tree, path)
     workflows = [path for path in workflows if files.GRADER.search(tree.text(path))]
@@ -158,8 +157,7 @@ def list_packages(tree: Tree, commands: list[list[str]], base: str, warnings: li
                 installs.add(line.split(" #")[0].strip())
         elif name != "requirements.txt":
             installs.skipped.append(name)
-    skipped = [each for each in installs.skipped
-               if not (tree.has_real_runners and _installation.PROJECT.fullmatch(each))]
+    skipped = [each for each in installs.skipped if not _installation.PROJECT.fullmatch(each)]
     if skipped:
         warnings.append("the commands would install these, which testmesh does not: " +
                         _shell.abbreviate_list(list(dict.fromkeys(skipped))))
@@ -227,8 +225,8 @@ def describe_steps(tree: Tree, path: str, steps: Sequence[Step], base: str, warn
     commands = list_commands(tree, steps, base)
     check_commands(tree, path, steps, commands, warnings)
     packages = list_packages(tree, commands, base, warnings)
-    builds = list_builds(tree, path, steps, base, warnings) if tree.has_real_runners else []
-    if tree.has_real_runners and any(step.is_python_grader for step in steps):
+    builds = list_builds(tree, path, steps, base, warnings)
+    if any(step.is_python_grader for step in steps):
         packages += list_image(packages, commands)
     packages[:0] = builds
     steps = name_tests(steps)
@@ -246,9 +244,8 @@ def describe_steps(tree: Tree, path: str, steps: Sequence[Step], base: str, warn
     title = CLASSROOM50 if steps[0].grader == CLASSROOM50 else "GitHub Classroom, " + posixpath.basename(path)
     modules = [module[len(base):] for module in tree.paths if module.startswith(base) and (
         module in tree.modules or module.endswith("_test.py"))]
-    module = Module(posixpath.basename(path), tests, data={
-        "steps": [step if tree.has_real_runners else step[:LEGACY_FIELDS] for step in steps], "last": last,
-        "modules": modules, "builds": builds})
+    module = Module(posixpath.basename(path), tests,
+                    data={"steps": steps, "last": last, "modules": modules, "builds": builds})
     return Found(title, [module], not_modules=tree.modules, packages=packages, seconds=min(seconds, SECONDS_MAX),
                  warnings=warnings, is_exclusive=True, is_isolated=True)
 
@@ -289,16 +286,14 @@ def make_failure(step: Step, kind: str, summary: str, result: _shell.Result) -> 
                    output)
 
 
-def count_cases(report: str, counts_skips: bool) -> tuple[int, int]:
-    """Returns the numbers of passed and of all cases in a JUnit report. With `counts_skips`, a skip counts as a
-    pass."""
+def count_cases(report: str) -> tuple[int, int]:
+    """Returns the numbers of passed and of all cases in a JUnit report."""
     from xml.etree import ElementTree
     try:
         cases = [{part.tag for part in case} for case in ElementTree.parse(report).iter("testcase")]
     except (OSError, ElementTree.ParseError):
         return 0, 0
-    bad = {"failure", "error"} if counts_skips else {"failure", "error", "skipped"}
-    return sum(not tags & bad for tags in cases), len(cases)
+    return sum(not tags & {"failure", "error", "skipped"} for tags in cases), len(cases)
 
 
 # Running
@@ -313,7 +308,7 @@ class Runner:
         self.broken: Failure | None = None  # a failed preparation; as on GitHub, nothing runs after it
         self.env = _shell.make_environment(job.root)
         self.own_path = self.env["PYTHONPATH"]
-        self.installation = _installation.Installation(job.root, self.env, builds) if job.has_real_runners else None
+        self.installation = _installation.Installation(job.root, self.env, builds)
         self.folder = tempfile.mkdtemp(prefix="classroom-")
         bundle = os.path.join(self.folder, "bundle")
         if steps[0].grader != CLASSROOM50:
@@ -355,7 +350,7 @@ class Runner:
         try:
             self.run_step(at, item)
         except Failure as failure:
-            dropped = self.installation and self.installation.explain_dropped()
+            dropped = self.installation.explain_dropped()
             if not dropped:
                 raise
             self.job.withhold(item)
@@ -365,12 +360,12 @@ class Runner:
         step = self.steps[at]
         self.catch_up(at, item)
         self.begun.add(at)
-        if step.is_python_grader and self.job.has_real_runners:
+        if step.is_python_grader:
             self.run_python_grader(step, item)
             return
         if step.setup:
             result = self.run_command(step.setup)
-            if result.code and not step.is_python_grader:
+            if result.code:
                 raise make_failure(step._replace(command=step.setup, input="", expected=""), "the setup failed",
                                    _shell.describe_crash("the setup", result), result)
             if step.grader != JSON:  # In autograding.json, the setup and the command share one time limit.
@@ -423,14 +418,11 @@ class Runner:
         self.share_points(step, item, counts["passed"], counts["total"], result)
 
     def run_pytest(self, step: Step, item: Any) -> None:
-        """Runs pytest, and shares the step's points among its cases. A step without a command runs the files *_test.py
-        if there are any, as the action does."""
-        chosen = [path for path in self.modules if path.endswith("_test.py")] or [
-            path for path in self.modules if posixpath.basename(path).startswith("test_")]
-        step = step._replace(command=step.command.strip() or shlex.join(["pytest", "-s", "--tb=short", *chosen]))
+        """Runs the pytest command of Classroom 50, and shares the step's points among its cases."""
+        step = step._replace(command=step.command.strip())
         report = os.path.join(tempfile.mkdtemp(dir=self.folder), "report.xml")
         result = self.run_command("%s --junitxml=%s" % (step.command, shlex.quote(report)))
-        passed, total = count_cases(report, counts_skips=step.grader == ACTION)
+        passed, total = count_cases(report)
         if passed < total or result.code:
             self.share_points(step, item, passed, total, result)
 

@@ -47,13 +47,9 @@ def survey(tree: Tree) -> Found | None:
         tree.refuse("doctests", "names no file with examples")
     warnings = choice.warnings + [
         NOT_RUN % (path, "add --doctest-modules to pytest's addopts" if path in tree.modules else NAMING_ADVICE)
-        for path in choice.others
-        if path not in choice.chosen and (modules or tree.has_real_runners or not path.endswith(".py"))]
+        for path in choice.others if path not in choice.chosen]
     if not (modules or warnings or "doctests" in tree.options):
         return None
-    if modules and not tree.has_real_runners:
-        warnings += ["the fixtures of %s do not apply to doctests" % path for path in tree.paths
-                     if posixpath.basename(path) == "conftest.py" and re.search("doctest_|autouse", tree.text(path))]
     ignored = sorted(set(read_setting(tree) or ()) - set(FLAGS))
     if modules and ignored and "doctest_flags" not in tree.options:
         warnings.append("doctest_optionflags: ignored %s; the flags are %s" % (", ".join(ignored), ", ".join(FLAGS)))
@@ -120,7 +116,7 @@ def find_flags(tree: Tree, path: str, default: str) -> list[str]:
 
 
 def plugin(job: Job) -> object | None:
-    if not (job.has_real_runners and job.modules):
+    if not job.modules:
         return None
     from ._doctest_plugin import Plugin
 
@@ -137,13 +133,12 @@ def cases(job: Job, module: Module) -> Iterator[Case]:
     names = vars(import_submitted(job.root, module.path)) if is_copy else {"__name__": "__main__"}
 
     def run(name: str, line: int, text: str, item: Any) -> None:
-        more = item.dtest.globs if job.has_real_runners else {}
-        test = doctest.DocTestParser().get_doctest(text, {**names, **more}, name, module.path, line)
+        test = doctest.DocTestParser().get_doctest(text, {**names, **item.dtest.globs}, name, module.path, line)
         try:
             doctest.DebugRunner(_get_checker(), verbose=False, optionflags=flags).run(test)
         except (doctest.DocTestFailure, doctest.UnexpectedException) as failure:
             error = failure.exc_info[1] if isinstance(failure, doctest.UnexpectedException) else None
-            if job.has_real_runners and isinstance(error, pytest.skip.Exception):
+            if isinstance(error, pytest.skip.Exception):
                 raise error from None
             raise Failure(format_failure(failure)) from None
 

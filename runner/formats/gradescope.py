@@ -2,8 +2,7 @@
 
 At the upload, survey() reads weights and visibilities from the source, and conceals the hidden tests. In a job,
 prepare() arranges the files as the script would. unittest then loads the tests, and the installed JSONTestResult scores
-them (_unittest.py). Tests that need pytest, and those stored by earlier releases, are collected by pytest instead
-(_decorated_pytest.py).
+them (_unittest.py). Tests that need pytest are collected by pytest instead (_decorated_pytest.py).
 """
 from __future__ import annotations
 
@@ -61,7 +60,7 @@ def explain_pytest(loader: Loader, runner: Runner) -> str:
 
 
 def uses_unittest(tree: Tree) -> bool:
-    return tree.has_real_runners and is_used(tree) and not explain_pytest(Loader(tree), _gradescope.read_runner(tree))
+    return is_used(tree) and not explain_pytest(Loader(tree), _gradescope.read_runner(tree))
 
 
 def survey(tree: Tree) -> Found | None:
@@ -89,15 +88,13 @@ def survey(tree: Tree) -> Found | None:
         warnings.append("these tests are hidden because their @visibility is computed or unknown: "
                         + _shell.abbreviate_list(sorted(reader.unsure)))
     archives = [path for path in tree.paths if path.endswith(".zip") and b"run_autograder" in tree.read(path)]
-    if "maximum" in tree.options and not tree.has_real_runners:
-        warnings.append("maximum has no effect on these tests under the earlier rules of marking")
     paths = {module.path for module in found.modules}
     unknown = 0 if has_weights and not any(test.points for module in found.modules for test in module.tests) else None
     return found._replace(
         title="Gradescope tests" + (" (run directly, as run_autograder only starts them)" if route.script else ""),
         not_modules=[path for path in tree.modules if path not in paths], removed=[*route.replaced, *archives],
         packages=packages, has_all_packages=is_complete, warnings=[*warnings, *found.warnings],
-        maximum=(_gradescope.read_maximum(tree) or unknown) if tree.has_real_runners else None,
+        maximum=_gradescope.read_maximum(tree) or unknown,
         data={"has_weights": has_weights, "visibility": runner.visibility, "is_buffered": runner.is_buffered,
               "needs_home": any(map(NEEDS_HOME.search, texts)), **found.data})
 
@@ -105,12 +102,10 @@ def survey(tree: Tree) -> Found | None:
 def read_for_pytest(tree: Tree, route: Route, runner: Runner, has_weights: bool) -> tuple[Found, Reader]:
     suite = Suite(tree)
     reader = Reader(suite, has_weights, runner.visibility)
-    found = _blank.split_modules(suite, list_modules(suite, runner), reader.describe, runner.visibility,
-                                 run=RUN if tree.has_real_runners else "")
-    warnings = ["the tests run under pytest, and not under Gradescope's JSONTestRunner, because "
-                + explain_pytest(Loader(tree), runner)] if tree.has_real_runners else []
+    found = _blank.split_modules(suite, list_modules(suite, runner), reader.describe, runner.visibility, run=RUN)
+    warning = "the tests run under pytest, and not under Gradescope's JSONTestRunner, because "
     return found._replace(data={"folder": runner.folder if runner.modules else None},
-                          warnings=[*warnings, *found.warnings]), reader
+                          warnings=[warning + explain_pytest(Loader(tree), runner), *found.warnings]), reader
 
 
 def read_for_unittest(tree: Tree, route: Route, runner: Runner, has_weights: bool) -> tuple[Found, Reader]:

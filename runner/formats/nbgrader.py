@@ -112,12 +112,12 @@ def check_cells(path: str, notebook: Notebook) -> None:
                                "BEGIN SOLUTION is in a locked cell, which would run in every student's notebook")
 
 
-def list_modules(path: str, notebook: Notebook, has_real_runners: bool) -> Iterator[Module]:
+def list_modules(path: str, notebook: Notebook) -> Iterator[Module]:
     """Yields the visible and the hidden part of a notebook, if they have tests.
 
     In their `data`, "cells" maps each cell id to (is code, text if locked), and "ids" maps each test to its cell id.
-    With `has_real_runners`, both parts run in one process, and the hidden part also has "shown": the numbers of the
-    visible lines of each cell with hidden tests.
+    Both parts run in one process. The hidden part also has "shown": the numbers of the visible lines of each cell with
+    hidden tests.
     """
     managed = [cell for cell in notebook.cells if id_of(cell)]
     whole = {id_of(cell): cell.source for cell in managed if cell.kind == "code" and is_locked(cell)}
@@ -135,13 +135,12 @@ def list_modules(path: str, notebook: Notebook, has_real_runners: bool) -> Itera
     for tests, sources, visibility in ((visible, shown, VISIBLE), (hidden, whole, NO_MESSAGES)):
         cells = {id_of(cell): (cell.kind == "code", sources.get(id_of(cell))) for cell in managed}
         data: dict[str, Any] = {"cells": cells, "ids": {test.name: name for test, name in tests}}
-        if has_real_runners and tests is hidden:
+        if tests is hidden:
             data["shown"] = {id_of(cell): [number for number, _ in list_outside(path, cell, HIDDEN_TESTS)]
                              for cell in managed if id_of(cell) in data["ids"]}
             data["ids"].update((test.name, name) for test, name in visible)
         if tests:
-            yield Module(posixpath.basename(path), [test for test, _ in tests], data, visibility=visibility,
-                         run=path if has_real_runners else "")
+            yield Module(posixpath.basename(path), [test for test, _ in tests], data, visibility=visibility, run=path)
 
 
 def find_helpers(notebooks: dict[str, Notebook], folder: str, code: list[str]) -> dict[str, str]:
@@ -201,7 +200,7 @@ def survey(tree: Tree) -> Found | None:
     for path, notebook in tested.items():
         check_cells(path, notebook)
     code = [source for notebook in tested.values() for source in notebook.code]
-    usable = find_helpers(readable, folder, code) if tree.has_real_runners else {}
+    usable = find_helpers(readable, folder, code)
     code += [source for path in usable.values() if path not in tested for source in readable[path].code]
     imported = _notebook.list_imports(code)
     helpers = [path for path in tree.modules if posixpath.basename(path)[:-len(".py")] in imported]
@@ -214,14 +213,14 @@ def survey(tree: Tree) -> Found | None:
     warnings += [] if has_list else _notebook.warn_of_unknown(tree, code)
     warnings += ["%s is not read: nbgrader's default settings apply" % path
                  for path in tree.paths if posixpath.basename(path) == "nbgrader_config.py"]
-    modules = [module for path in tested for module in list_modules(path, tested[path], tree.has_real_runners)]
+    modules = [module for path in tested for module in list_modules(path, tested[path])]
     solved = {**usable, **{posixpath.basename(path): path for path in tested}}
     return Found("nbgrader", modules, not_modules=helpers, removed=removed, moved=moved, warnings=warnings,
                  data={"has_list": has_list, "support": [*moved.values()] if folder else support,
                        "usable": {name: describe_helper(tree, path, readable[path]) for name, path in usable.items()}},
-                 packages=[*_notebook.list_runners(tree), *([] if has_list else _notebook.find_packages(code))],
+                 packages=[*_notebook.RUNNERS, *([] if has_list else _notebook.find_packages(code))],
                  solution={} if any(map(is_release, tested.values())) else
-                 {name: tree.read(path) for name, path in solved.items()}, is_isolated=tree.has_real_runners)
+                 {name: tree.read(path) for name, path in solved.items()}, is_isolated=True)
 
 
 def survey_project(tree: Tree, data: Any) -> Found | None:

@@ -100,7 +100,7 @@ def list_tests(question: Question, is_hidden: bool) -> Iterator[tuple[Test, dict
         yield test, {"%s[%d]" % (test.name, check.number): [check.number] for check in own}
 
 
-def list_modules(questions: dict[str, Question], has_real_runners: bool) -> Iterator[Module]:
+def list_modules(questions: dict[str, Question]) -> Iterator[Module]:
     """Yields the visible and the hidden part of the module. In their `data`, "questions" is keyed by the name that
     check() gets, and "tests" maps each test to its question and case numbers."""
     cases: dict[str, tuple[str, list[int]]] = {}
@@ -108,12 +108,11 @@ def list_modules(questions: dict[str, Question], has_real_runners: bool) -> Iter
         found = [(key, *row) for key, question in questions.items() for row in list_tests(question, is_hidden)]
         if len({test.name for _, test, _ in found}) < len(found):
             raise Refusal("two tests of otter-grader have the same name")
-        cases = {**{name: (key, numbers) for key, _, tests in found for name, numbers in tests.items()},
-                 **(cases if has_real_runners else {})}
+        cases = {**{name: (key, numbers) for key, _, tests in found for name, numbers in tests.items()}, **cases}
         if found:
             yield Module(MODULE, [test for _, test, _ in found], visibility=HIDDEN if is_hidden else VISIBLE, data={
                 "questions": {key: each if is_hidden else each.without_hidden() for key, each in questions.items()},
-                "tests": cases}, run=MODULE if has_real_runners else "")
+                "tests": cases}, run=MODULE)
 
 
 def tests_in(notebook: Notebook) -> dict[str, Any]:
@@ -187,7 +186,7 @@ def describe_autograder(tree: Tree, folder: str, files: list[str], questions: di
                is_zip and posixpath.dirname(path) == folder and path != tree.settings_path]
     support = [path for path in tree.paths if path not in removed and (is_zip or path not in tree.modules)]
     beside = inside("files") if is_zip else folder
-    helpers = find_helpers(notebooks, beside, is_zip, warnings) if tree.has_real_runners else {}
+    helpers = find_helpers(notebooks, beside, is_zip, warnings)
     own = [path for path in notebooks if posixpath.dirname(path) == folder and path not in helpers.values()]
     solved = [path for path in own if re.search(r"(?i)# ?(BEGIN )?SOLUTION", "\n".join(notebooks[path].code))]
     has_list = not is_zip and _notebook.has_requirements(tree)
@@ -196,17 +195,16 @@ def describe_autograder(tree: Tree, folder: str, files: list[str], questions: di
     cells = [source for path in own for source in notebooks[path].code]
     warnings += [] if has_list or is_zip else _notebook.warn_of_unknown(tree, code + cells)
     warnings += ["%s has no test cases" % key for key, question in questions.items() if not question.checks]
-    return Found("otter-grader", list(list_modules(questions, tree.has_real_runners)),
-                 not_modules=tree.modules if is_zip else (), removed=removed,
-                 moved=_notebook.move_to_top(support, beside),
+    return Found("otter-grader", list(list_modules(questions)), not_modules=tree.modules if is_zip else (),
+                 removed=removed, moved=_notebook.move_to_top(support, beside),
                  written={name: _notebook.dump(notebooks[path]).encode() for name, path in helpers.items()},
                  data={"has_list": has_list, "notebooks": [posixpath.basename(path) for path in own],
                        "imports": sorted(_notebook.list_imports(cells)),
                        **{key: config.get(key) for key in ("seed", "seed_variable", "assignment_name")}},
-                 packages=[*_notebook.list_runners(tree), *(read_packages(tree, folder, warnings) if is_zip else ()),
+                 packages=[*_notebook.RUNNERS, *(read_packages(tree, folder, warnings) if is_zip else ()),
                            *(() if has_list else _notebook.find_packages(code))],
                  solution={posixpath.basename(path): tree.read(path) for path in solved if len(solved) == 1},
-                 warnings=warnings, is_exclusive=True, is_isolated=tree.has_real_runners)
+                 warnings=warnings, is_exclusive=True, is_isolated=True)
 
 
 def survey_project(tree: Tree, data: Any) -> Found | None:

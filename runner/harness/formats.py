@@ -40,9 +40,8 @@ def begin(job: dict[str, Any], root: str, modules: Sequence[str], more: Sequence
     """Reads the vault into job["formats"] and prepares the tree, before any code of the project runs. Afterwards the
     job names its modules by their real paths, and its list of the instructor's files has no file of the student."""
     jobs, given = load("_job"), job["given"]
-    state = job["formats"] = jobs.read_vault(root, modules, given["has_formats"], more, given["has_real_runners"],
+    state = job["formats"] = jobs.read_vault(root, modules, given["has_formats"], more,
                                              is_complete=bool(given["hidden_seed"]))
-    state["seeds_faker"] = given["seeds_faker"]
     if given["hidden_seed"]:  # the hidden modules stay in the tree
         state["hidden_modules"], given["hidden"] = given["hidden"], []
     if state["run"] and job["together"]:

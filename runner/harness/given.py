@@ -42,26 +42,20 @@ def run(job: dict[str, Any], root: str, stream: Any) -> int:
         recorder.arguments[:0] = recorder.formats.isolate()
         payload.pose_as_main(recorder.arguments)
         # The user gets no note on the blocked plugins, since a pytest that a test's command starts does load them.
-        if job["given"]["blocks_plugins"]:
-            recorder.helpers.append(own_plugins.Blocker(own_plugins.Origins(root), lambda note: None))
+        recorder.helpers.append(own_plugins.Blocker(own_plugins.Origins(root), lambda note: None))
     else:
         payload.pose_as_pytest(root, recorder.arguments, job["given"]["folder"])
         trees = trees_of(root, job["sources"])
         imported = {name for tree in trees for name in source.list_imports(tree)}
         sys.path.extend(source.find_code(root, imported, recorder.owner.is_given))
-        if job["given"]["compares_folders"]:
-            sys.path.extend(copies.choose(root, imported, recorder.owner.is_given, recorder.notes.append))
-        if job["given"]["finds_standard_names"]:
-            recorder.helpers.append(standard_names.Finder(root, trees, imported, recorder))
-        if job["given"]["blocks_plugins"]:
-            recorder.helpers += own_plugins.list_plugins(root, recorder.modules, recorder.has_settings,
-                                                         job["given"]["loads_own_plugins"], recorder.notes.append)
+        sys.path.extend(copies.choose(root, imported, recorder.owner.is_given, recorder.notes.append))
+        recorder.helpers.append(standard_names.Finder(root, trees, imported, recorder))
+        recorder.helpers += own_plugins.list_plugins(root, recorder.modules, recorder.has_settings,
+                                                     job["given"]["loads_own_plugins"], recorder.notes.append)
     if not recorder.has_settings:
         recorder.arguments = default_overrides() + recorder.arguments
         keep_builtin_plugins()
-    recorder.helpers.append(Timeouts(recorder))
-    if job["given"]["seed"]:
-        recorder.helpers.append(seeds.Seeder(job, recorder.owner, recorder.formats))
+    recorder.helpers += [Timeouts(recorder), seeds.Seeder(job, recorder.owner, recorder.formats)]
     return plugin.run(root, list(recorder.arguments), recorder)
 
 
@@ -181,7 +175,6 @@ class Guard(plugin.Recorder):
         self.excuses: dict[tuple[str, str], str | None] = {}
         # The items that _is_foreign() has removed, kept so that their id() is not reused.
         self.foreign: list[pytest.Item] = []
-        self.reports_missing = job["given"]["reports_missing"]
         self.error: BaseException | None = None  # the exception of the phase that is reported next
         self.alarm = late.Alarm(root, job["given"]["import_ms"])
         self.titles = titles.Titles() if job["given"]["keeps_ids"] else None
@@ -197,7 +190,7 @@ class Guard(plugin.Recorder):
 
     def _report_missing(self, error: BaseException | None, nodeid: str | None = None) -> None:
         """`nodeid` is that of the failed test, or None for the import of a module or a conftest.py."""
-        if error is None or not self.reports_missing:
+        if error is None:
             return
         missing.report_imports(self.stream, self.owner, self.module, error)
         sought = missing.find_sought(self.owner.root[:-1], error)

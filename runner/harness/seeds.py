@@ -35,7 +35,7 @@ class Seeder:
         self.thread = get_ident()
         self.randomly_seed: object = None
         self.scopes = Scopes(self.seed)
-        self.libraries = Libraries(self.scopes, owner, job["given"]["seeds_faker"])
+        self.libraries = Libraries(self.scopes, owner)
         # A process runs each import and shared fixture once, so later modules take the resulting states from here.
         self.after_import: dict[str, States] = {}
         self.after_fixture: dict[str, States] = {}

@@ -70,7 +70,7 @@ struct engine_config {
 };
 
 /* Where a job's Python comes from. Equal `key` means the same environment: its jobs share a server,
- * and the seeded ones (`job_given.seed`) a second one, since Python reads PYTHONHASHSEED only once.
+ * and those of an instructor's tests a second one, since Python reads PYTHONHASHSEED only once.
  * Without a sandbox the program is `dir`/bin/python, or `python` where there is no `dir`. */
 struct job_environment {
     const char *key;
@@ -147,20 +147,13 @@ struct job_given {
     const char *const *hidden;
     size_t hidden_count;
     /* The source of all random inputs (runner/harness/seeds.py); the project's code can read it.
-     * With it PYTHONHASHSEED is JOB_HASH_SEED, unless `job_asked` sets that. 0: nothing is seeded.
-     */
+     * With it PYTHONHASHSEED is JOB_HASH_SEED, unless `job_asked` sets that. */
     uint64_t seed;
     /* Of a complete run with hidden tests: their seed. The `hidden` modules then stay. Else 0. */
     uint64_t hidden_seed;
     bool is_whole;   /* the suite is a complete run, or a second run (node/doc/doc_runs.h) */
     bool has_credit; /* the evaluation has a format, so its tests may be told their credit */
     bool loads_own_plugins; /* as in struct doc_grading */
-    bool has_real_runners; /* RULE_REAL_RUNNERS (node/doc/rules.tbl) */
-    bool blocks_plugins;   /* RULE_NO_STUDENT_PLUGINS */
-    bool finds_standard_names; /* RULE_STANDARD_NAMES */
-    bool reports_missing;  /* RULE_CLASS_SYMPTOMS */
-    bool seeds_faker;      /* RULE_SEEDED_FAKER */
-    bool compares_folders; /* RULE_EQUAL_FOLDERS */
     bool keeps_ids;        /* doc_keeps_ids() */
     const char *folder;    /* as in struct doc_grading; or NULL */
 };
@@ -251,10 +244,7 @@ static inline uint32_t job_test_timeout_ms(const struct job_spec *spec)
     return spec->given ? spec->given->test_timeout_ms : spec->asked.test_timeout_ms;
 }
 
-static inline bool job_is_seeded(const struct job_spec *spec)
-{
-    return spec->given && spec->given->seed != 0;
-}
+static inline bool job_is_seeded(const struct job_spec *spec) { return spec->given != NULL; }
 
 /* A test function of a given module: all its parametrised tests together. */
 struct job_function {
@@ -308,9 +298,8 @@ struct job_result {
      * "tests/helpers.py, line 3: SyntaxError: invalid syntax". Empty for none. The project cannot
      * influence it. */
     char broken[RECORD_BROKEN_MAX + 1];
-    /* With `job_given.reports_missing`: the imports in the instructor's files that found no module
-     * and caused a failure, as lines such as "yaml tests/test_a.py, line 1". The project can forge
-     * them. */
+    /* Of a given module: the imports in the instructor's files that found no module and caused a
+     * failure, as lines such as "yaml tests/test_a.py, line 1". The project can forge them. */
     char missing[RECORD_BROKEN_MAX + 2];
     struct buf blob; /* describe, compile, install, discover: JSON text; run, together: a zip */
     struct job_files *files; /* of a session's module: what that zip became; or NULL. Borrowed */

@@ -28,7 +28,7 @@ struct repeat_policy {
     bool counts_disturbed;   /* load is no reason for a repeat */
     bool neighbours_suffice; /* see neighbours.h */
     bool is_short_suite;     /* by the durations that the session knows */
-    bool may_skip_order;     /* RULE_BRIEF_LOAD_REPEATS */
+    bool may_skip_order;     /* a repeat for load may leave out the earlier modules */
     bool is_quiet;           /* the session is a repeat for load */
 };
 
@@ -85,7 +85,8 @@ bool next_run_is_once(const struct repeat_policy *policy, const struct module_ru
 
 struct next_run next_run_decide(const struct repeat_policy *policy, const struct module_runs *runs);
 
-/* Translates the leader's order. `leader_measures` says that RULE_ORDER_BY_LENGTH applies. */
+/* Translates the leader's order. With `leader_measures`, the leader decides by the measured length
+ * of the suite whether it runs in order. Otherwise the session's estimate decides. */
 enum session_order next_run_order(enum work_order order, bool leader_measures);
 
 #endif

@@ -323,7 +323,7 @@ static bool take_checked(struct verdict *self, const struct record *record)
 /* Keeps the first place of each missing module, as far as there is room. */
 static bool take_missing(struct verdict *self, struct cursor_text text)
 {
-    if (!self->given || !self->given->reports_missing)
+    if (!self->given)
         return false;
     owned_mem char *line = mem_printf("%.*s\n", (int)text.len, text.data);
     size_t used = strlen(self->missing), len = strlen(line);

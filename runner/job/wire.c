@@ -104,17 +104,11 @@ static void put_given(msgpack_packer *packer, const struct wire_job *job)
         msgpack_pack_nil(packer);
         return;
     }
-    msgpack_pack_map(packer, 16);
-    put_key_flag(packer, "seeds_faker", given->seeds_faker);
-    put_key_flag(packer, "compares_folders", given->compares_folders);
+    msgpack_pack_map(packer, 10);
     put_key_text(packer, "folder", given->folder ? given->folder : "");
     put_key_flag(packer, "keeps_ids", given->keeps_ids);
     put_key_flag(packer, "loads_own_plugins", given->loads_own_plugins);
     put_key_count(packer, "hidden_seed", given->hidden_seed);
-    put_key_flag(packer, "has_real_runners", given->has_real_runners);
-    put_key_flag(packer, "blocks_plugins", given->blocks_plugins);
-    put_key_flag(packer, "finds_standard_names", given->finds_standard_names);
-    put_key_flag(packer, "reports_missing", given->reports_missing);
     put_key_flag(packer, "has_formats", given->has_credit);
     put_key_count(packer, "seed", given->seed);
     put_text(packer, "import_ms");

@@ -590,7 +590,7 @@ def test_forgeries_do_not_pass(runner, name):
 def test_a_project_may_remove_only_its_own_tests(runner):
     runner.write("conftest.py", "def pytest_collection_modifyitems(items): del items[1:]")
     assert counts(runner.module(TWO)) == {"passed": 1}
-    result = runner.module(TWO, "--given", "--given-file", "test_it.py")
+    result = runner.module(TWO, "--given", "--own-plugins", "--given-file", "test_it.py")
     assert result["outcome"] != "passed" and cases(result)["test_it.py::test_bad"] in ("failed", "error")
 
 
@@ -607,7 +607,7 @@ def test_a_retry_counts_if_it_ran_and_passed(jail, test, is_good):
     """)
     text = "tries = iter(range(9))\ndef test(): " + test
     assert (jail.module(text)["outcome"] == "passed") == is_good
-    assert jail.module(text, "--given", "--given-file", "test_it.py")["outcome"] != "passed"
+    assert jail.module(text, "--given", "--own-plugins", "--given-file", "test_it.py")["outcome"] != "passed"
 
 
 def test_announced_deselection_is_honoured_and_counted(runner):

@@ -64,9 +64,7 @@ class Result(NamedTuple):
 
 
 class Surveyed:
-    def __init__(self, folder: pathlib.Path, report: dict[str, Any], tests: dict[str, bytes],
-                 has_real_runners: bool) -> None:
-        self.has_real_runners = has_real_runners
+    def __init__(self, folder: pathlib.Path, report: dict[str, Any], tests: dict[str, bytes]) -> None:
         self.folder = folder
         self.report = report  # as the node gets it
         self.tests = tests    # as the projects get them, with the vault
@@ -83,8 +81,7 @@ class Surveyed:
 
     def run(self, project: Files, python: object = sys.executable, is_second: bool = False) -> dict[str, Result]:
         """By test id. `python` has pytest, and the packages of the formats. `is_second`: only the visible modules."""
-        _, self.packages, self.notes, _ = load("_survey").survey_project(str(self.lay_out(project)),
-                                                                         self.has_real_runners)
+        _, self.packages, self.notes, _ = load("_survey").survey_project(str(self.lay_out(project)))
         rows = {row["what"]: row["milli"] / 1000 for row in self.report.get("points", ())}
         results = {}
         left_out = [row["what"] for row in self.report.get("hidden", ()) if is_second]
@@ -93,7 +90,7 @@ class Surveyed:
         for module in runs.values():
             root = self.lay_out(project)
             out = root.parent / "results.json"
-            done = subprocess.run([str(python), __file__, module, str(out), str(self.has_real_runners), *left_out],
+            done = subprocess.run([str(python), __file__, module, str(out), *left_out],
                                   cwd=root, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=600)
             assert out.exists(), done.stdout + done.stderr
             tests, notes = json.loads(out.read_text())
@@ -109,7 +106,7 @@ class Surveyed:
 
 
 def survey(tmp_path: pathlib.Path, tests: Files, options: Mapping[str, str] = {}, hidden: Mapping[str, str] = {},
-           test_timeout: float | None = None, has_real_runners: bool = True) -> Surveyed:
+           test_timeout: float | None = None) -> Surveyed:
     """`options` and `hidden` stand for those sections of testmesh.ini."""
     folder = pathlib.Path(tempfile.mkdtemp(dir=tmp_path))
     root = write(folder / "tests", tests)
@@ -117,18 +114,17 @@ def survey(tmp_path: pathlib.Path, tests: Files, options: Mapping[str, str] = {}
     modules = [path for path in paths if any(map(pathlib.PurePath(path).match, ("test_*.py", "*_test.py", "tests.py")))]
     rows = [(section, *row) for section, keys in (("testmesh", options), ("hidden", hidden)) for row in keys.items()]
     question = {"modules": modules, "rows": [(*row, line) for line, row in enumerate(rows, 1)],
-                "settings_path": "testmesh.ini", "test_timeout": test_timeout, "has_real_runners": has_real_runners}
+                "settings_path": "testmesh.ini", "test_timeout": test_timeout}
     out = os.open(folder, os.O_RDONLY)
     try:
         report = json.loads(json.dumps(load("_survey").survey(str(root), question, out)))
     finally:
         os.close(out)
     return Surveyed(folder, {"modules": modules, **report},
-                    read_tar(folder / "tests.tar") or {path: (root / path).read_bytes() for path in paths},
-                    has_real_runners)
+                    read_tar(folder / "tests.tar") or {path: (root / path).read_bytes() for path in paths})
 
 
-def run_module(module: str, out: str, has_real_runners: str, *left_out: str) -> None:
+def run_module(module: str, out: str, *left_out: str) -> None:
     """In a process of its own."""
     import pytest
 
@@ -161,7 +157,7 @@ def run_module(module: str, out: str, has_real_runners: str, *left_out: str) -> 
 
     del sys.path[0]
     _, notes = load("__main__").run(module, ["-p", "no:cacheprovider"], grades, [Listener()], keeps_vault=False,
-                                    has_real_runners=has_real_runners == "True", left_out=left_out)
+                                    left_out=left_out)
     pathlib.Path(out).write_text(json.dumps([tests, notes]))
 
 

@@ -4,6 +4,7 @@ TESTMESH_BUILD names the build folder; TESTMESH_PYTESTS the versions of pytest, 
 tests/it/conftest.py has the fixtures.
 """
 import fcntl
+import hashlib
 import json
 import os
 import pathlib
@@ -108,7 +109,19 @@ class Runner:
             command.append("--cold")
         return command
 
+    def list_given(self, options: Sequence[object]) -> None:
+        """Writes the list of the instructor's files, as the intake does (runner/intake/given/reserved.h)."""
+        def values(name: str) -> List[str]:
+            return [str(value) for option, value in zip(options, options[1:]) if option == name]
+
+        paths = values("--given-file") or [str(path.relative_to(self.tree)) for path in self.tree.glob("tests/**/*")]
+        paths += values("--module") + ["pytest.ini"] * ("--has-settings" in options)
+        self.write(".testmesh/given", "".join(hashlib.blake2b(path.encode(), digest_size=32).hexdigest() + "\n"
+                                              for path in paths))
+
     def run(self, *options: object, env: bool = True) -> List[dict]:
+        if "--given" in options:
+            self.list_given(options)
         command = tuple(self.command(env))
         if command not in served or served[command].process.poll() is not None:
             served[command] = Served(list(command))

@@ -139,7 +139,7 @@ struct reading {
     bool is_settings; /* the current file may hold settings */
     struct buf bytes; /* its content, if so */
     struct buf patterns;
-    struct buf toml_patterns; /* from pytest.toml, which `patterns` and `has_pytest` ignore */
+    struct buf toml_patterns; /* from pytest.toml, which takes precedence */
     bool has_toml;
     char **files; /* Python files */
     size_t file_count;
@@ -167,7 +167,7 @@ static void read_settings(struct given *self, struct reading *reading, const cha
         self->settings = mem_strdup(buf_str(&text));
         self->settings_path = mem_strdup(path);
     } else if (ends_with_any_case(base, "pytest.toml")) {
-        reading->has_toml = true;
+        reading->has_toml = self->has_pytest = true;
         given_patterns(buf_str(&text), &reading->toml_patterns);
     } else if (strstr(buf_str(&text), find_pytest_section(base))) {
         self->has_pytest = true;
@@ -237,12 +237,6 @@ struct given *given_read(int fd, struct err *err)
     static const struct bundle_visitor visitor = {begin_item, keep_content, end_item};
     struct reading reading = {.given = self};
     int rc = bundle_walk(fd, &visitor, &reading, err);
-    if (!rc && reading.has_toml) {
-        self->without_toml = mem_new(sizeof *self);
-        self->without_toml->has_pytest = self->has_pytest;
-        self->has_pytest = true;
-        rc = choose_modules(self->without_toml, &reading, &reading.patterns, err);
-    }
     if (!rc)
         rc = choose_modules(self, &reading,
                             reading.has_toml ? &reading.toml_patterns : &reading.patterns, err);
@@ -270,27 +264,11 @@ static void free_paths(struct given *self)
     self->module_count = self->file_count = 0;
 }
 
-void given_ignore_toml(struct given *self)
-{
-    owned_mem struct given *other = steal_ptr(&self->without_toml);
-    if (!other)
-        return;
-    free_paths(self);
-    self->modules = other->modules;
-    self->module_count = other->module_count;
-    self->files = other->files;
-    self->file_count = other->file_count;
-    self->has_pytest = other->has_pytest;
-}
-
 void given_free(struct given *self)
 {
     if (!self)
         return;
     free_paths(self);
-    if (self->without_toml)
-        free_paths(self->without_toml);
-    free(self->without_toml);
     json_decref(self->survey);
     json_decref(self->gone);
     free(self->place);
@@ -310,13 +288,6 @@ static void write_paths(struct json_out *json, const char *key, char *const *pat
     json_out_close_array(json);
 }
 
-static void write_selection(struct json_out *json, const struct given *self)
-{
-    write_paths(json, "modules", self->modules, self->module_count);
-    write_paths(json, "files", self->files, self->file_count);
-    json_out_key_bool(json, "pytest", self->has_pytest);
-}
-
 static void write_solution(struct json_out *json, const struct given_solution *solution)
 {
     char hex[HASH_HEX];
@@ -333,16 +304,13 @@ static void write_solution(struct json_out *json, const struct given_solution *s
 void given_write(struct json_out *json, const struct given *self)
 {
     json_out_key_object(json, "given");
-    write_selection(json, self);
+    write_paths(json, "modules", self->modules, self->module_count);
+    write_paths(json, "files", self->files, self->file_count);
+    json_out_key_bool(json, "pytest", self->has_pytest);
     if (self->settings) {
         json_out_key_str(json, "settings", self->settings);
         json_out_key_str(json, "settings_path", self->settings_path);
         json_out_key_uint(json, "inherited_line", self->inherited_line);
-    }
-    if (self->without_toml) {
-        json_out_key_object(json, "without_toml");
-        write_selection(json, self->without_toml);
-        json_out_close_object(json);
     }
     if (self->gone) {
         json_out_key_str(json, "place", self->place);
@@ -380,7 +348,6 @@ static bool read_paths(const json_t *list, char ***paths, size_t *count)
 
 static bool read_selection(const json_t *from, struct given *to)
 {
-    to->has_pytest = json_in_bool(from, "pytest", false);
     return read_paths(json_object_get(from, "modules"), &to->modules, &to->module_count) &&
            read_paths(json_object_get(from, "files"), &to->files, &to->file_count);
 }
@@ -418,8 +385,7 @@ int given_apply_survey(struct given *self, const char *report, struct err *err)
         self->gone = json_incref(json_object_get(self->survey, "gone"));
     }
     free_paths(self);
-    if (read_paths(json_object_get(self->survey, "modules"), &self->modules, &self->module_count) &&
-        read_paths(json_object_get(self->survey, "files"), &self->files, &self->file_count))
+    if (read_selection(self->survey, self))
         return 0;
     return err_refuse(err, ERR_UNPROCESSABLE, "tests-refused",
                       "the tests have more than %d modules, or one with an invalid path",
@@ -434,17 +400,15 @@ struct given *given_from_json(const json_t *project)
     struct given *self = mem_new(sizeof *self);
     const char *settings = json_in_str(from, "settings", NULL);
     const char *path = json_in_str(from, "settings_path", NULL);
-    const json_t *other = json_object_get(from, "without_toml");
+    self->has_pytest = json_in_bool(from, "pytest", false);
     self->place = str_dup_or_null(json_in_str(from, "place", NULL));
     self->gone = json_incref(json_object_get(from, "gone"));
-    self->without_toml = other ? mem_new(sizeof *self) : NULL;
     if (settings && is_path(path) && strlen(settings) <= (size_t)3 * GIVEN_SETTINGS_MAX) {
         self->settings = mem_strdup(settings);
         self->settings_path = mem_strdup(path);
         self->inherited_line = (unsigned)json_in_int(from, "inherited_line", 0);
     }
-    if (read_selection(from, self) && (!other || read_selection(other, self->without_toml)) &&
-        !settings == !self->settings &&
+    if (read_selection(from, self) && !settings == !self->settings &&
         read_solution(json_object_get(from, "solution"), &self->solution))
         return self;
     given_free(self);

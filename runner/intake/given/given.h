@@ -37,12 +37,9 @@ struct given {
     size_t module_count;
     char **files; /* the other Python files, in byte order; at most GIVEN_MODULES_MAX */
     size_t file_count;
-    char *settings;      /* the text of testmesh.ini, decoded to UTF-8; or NULL */
-    char *settings_path; /* the path of that file; or NULL */
-    bool has_pytest;     /* the tests include a configuration for pytest */
-    /* If the tests have a pytest.toml: `modules`, `files` and `has_pytest` as they would be without
-     * that file. Otherwise NULL. */
-    struct given *without_toml;
+    char *settings;          /* the text of testmesh.ini, decoded to UTF-8; or NULL */
+    char *settings_path;     /* the path of that file; or NULL */
+    bool has_pytest;         /* the tests include a configuration for pytest */
     unsigned inherited_line; /* the first line of `settings` that comes from earlier tests; or 0 */
     /* If they replace other tests (previous.h); else NULL. Both are owned. */
     char *place;  /* the folder into which they were moved, with its slash; "" for the top */
@@ -55,10 +52,6 @@ struct given {
  * ERR_CORRUPT, ERR_IO; ERR_UNPROCESSABLE "archive-too-large" for more than GIVEN_MODULES_MAX, or
  * "bad-settings" for a file of settings that is too large. */
 struct given *given_read(int fd, struct err *err);
-
-/* Switches to `without_toml`, for earlier rules of marking that do not know pytest.toml. Call it
- * before given_apply_survey(). */
-void given_ignore_toml(struct given *self);
 
 /* Accepts NULL. */
 void given_free(struct given *self_owned);

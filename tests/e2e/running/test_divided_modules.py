@@ -13,7 +13,6 @@ import xml.etree.ElementTree as ElementTree
 from typing import Any, Iterator
 
 import pytest
-import released
 import zips
 from mesh import Mesh
 from node import PROGRAM, ROOT, Node, environment
@@ -160,19 +159,6 @@ def test_a_node_that_missed_the_results_learns_from_the_final_one(tmp_path: path
         assert only_file(late.wait_done(submit(late, files, dist="load")))["parts"] == 1
 
 
-@pytest.mark.soak
-def test_nothing_is_dealt_beside_a_node_that_cannot_deal(tmp_path: pathlib.Path) -> None:
-    with Mesh(tmp_path, 2, ["--slots", "4"], start=False) as mesh:
-        try:
-            mesh[1].program = released.program(released.ASSIGNMENTS)
-        except released.NoHistory as why:
-            pytest.skip(str(why))
-        mesh.start()
-        for number in range(2):
-            modules, processes = check_dealt(mesh[number], f"old{number}")
-            assert modules["tests/test_a.py"]["parts"] > 1 and processes[0] == processes[1]
-
-
 def test_the_result_of_a_part_is_final(wide: Node) -> None:
     """The last test fails unless the first one ran before it, as it would in a run from the start."""
     text = "seen = []\ndef test_0(): seen.append(1)\ndef test_1(): pass\ndef test_2(): pass\n"
@@ -271,21 +257,3 @@ def test_the_coverage_of_all_parts_is_combined(wide: Node, tmp_path: pathlib.Pat
     assert done.returncode == 0, done.stdout + done.stderr
     assert json.loads((folder / "coverage.json").read_text())["files"]["calc.py"]["missing_lines"] == [10]
     assert only_file(wide.evaluation(wide.get_json("/evaluation")["evaluations"][0]))["parts"] > 1
-
-
-@pytest.mark.soak
-def test_a_released_node_gets_no_part(tmp_path: pathlib.Path) -> None:
-    try:
-        program = released.program(released.PREVIOUS)
-    except released.NoHistory as why:
-        pytest.skip(str(why))
-    with Mesh(tmp_path, 3, ["--slots", "2"], start=False) as mesh:
-        mesh[2].program = program
-        mesh.start()
-        id = submit_mixed(mesh[0], "mixed")
-        check_mixed(mesh[1], id)
-        assert mesh[2].get(f"/evaluation/{id}").status == 404
-        files = {**zips.project("set", test_a=zips.passing(4)), "set/testmesh.ini": "dist = load\n"}
-        document = mesh[0].wait_done(submit(mesh[0], files))
-        assert only_file(document)["passed"] == 4 and "parts" not in only_file(document)
-        assert any("dist" in note for note in document["projects"]["set"]["notes"])

@@ -7,10 +7,8 @@ import signal
 from typing import Any, Iterator
 
 import pytest
-import released
 from described import check, described
 from gate import Gate
-from mesh import Mesh
 from node import Node
 from plugin_runs import run, write
 from red_runs import Watcher, apart, distant_runner, in_a_pipe, on_a_terminal, submit
@@ -198,18 +196,6 @@ def test_a_long_test_is_named_and_a_cancelled_log_is_explained(front: Node) -> N
     for words in (), ("loop", "test_cart.py"), ("loop", "test_cart.py", "-f"):
         logs = in_a_pipe(front, "logs", id, *words)
         assert (logs.stdout + logs.stderr).count("was not kept; --test-timeout") == 1
-
-
-@pytest.mark.soak
-def test_a_mixed_mesh_ignores_the_test_timeout_and_knows_no_caveats(tmp_path: pathlib.Path) -> None:
-    with Mesh(tmp_path, 2, ["--slots", "1"], start=False) as mesh:
-        mesh[1].program = released.program(released.V0_5)
-        id = submit(mesh.start()[0], "slow", {"test_a.py": "import time\ndef test_a(): time.sleep(2)\n"},
-                    test_timeout_s=1)
-        for document in (node.wait_done(id) for node in mesh.nodes):
-            assert document["verdict"] == "passed" and "caveats" not in {*document, *document["projects"]["slow"]}
-            assert [row["code"] for row in document["remarks"]] == ["no-effect"]
-        assert "caveat_count" not in mesh[0].get_json("/evaluation")["items"][0]
 
 
 # ---- caveats ----

@@ -42,9 +42,8 @@ def test_weights_are_the_maximum_only_if_nothing_else_gives_points(tmp_path: pat
     assert [row["milli"] / 1000 for row in rows] == [maximum] * bool(maximum)
 
 
-def test_the_setting_and_the_earlier_rules_ignore_the_weights(tmp_path: pathlib.Path) -> None:
+def test_the_setting_overrides_the_weights(tmp_path: pathlib.Path) -> None:
     assert formats.survey(tmp_path, ZIP, {**WHOLE, "maximum": "4"}).report["points"][0]["milli"] == 4000
-    assert formats.survey(tmp_path, ZIP, WHOLE, has_real_runners=False).report["points"] == []
 
 
 @pytest.mark.parametrize("name, more, points", [

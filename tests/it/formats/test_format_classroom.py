@@ -47,13 +47,6 @@ def test_the_python_grader_gets_the_variables_of_the_workflow(tmp_path):
     assert "these variables are not set: KEY" in str(surveyed.report["warnings"])
 
 
-def test_the_earlier_rules_keep_their_marks(tmp_path):
-    tests = {"tests/calc_test.py": classrooms.CALC_TEST, **python_grader("pip install -e . ./lib")}
-    surveyed = formats.survey(tmp_path, tests, has_real_runners=False)
-    result, = surveyed.run(SUBMISSIONS["good"]).values()
-    assert (result.earned, result.is_withheld, surveyed.packages) == (0, False, [])
-
-
 LISTS = {"a.txt": "-r b.txt", "b.txt": "-r a.txt\r\n-e .[x]  # mine\r\n", "c.txt": "-e lib", "go.sh": "pip install ."}
 
 

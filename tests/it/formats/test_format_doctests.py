@@ -217,7 +217,6 @@ def test_the_examples_of_testmod_run(tmp_path: Path) -> None:
              "calc.py": "def mul(a, b):\n    '>>> mul(2, 3)\\n6'\n    return 6"}
     results = formats.survey(tmp_path, tests).run({"calc.py": STUDENTS["half"]})
     assert passes(results) == {"test_add": True, "test_add.__doc__": False, "script": True, "calc.mul": False}
-    assert formats.survey(tmp_path, tests, has_real_runners=False).report["modules"] == ["test_add.py"]
 
 
 def test_a_file_of_examples_needs_no_students_file_of_its_name(tmp_path: Path) -> None:

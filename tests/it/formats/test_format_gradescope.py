@@ -17,19 +17,19 @@ def library(tmp_path_factory: pytest.TempPathFactory) -> str:
     return install_library(tmp_path_factory.mktemp("library"))
 
 
-@pytest.mark.parametrize("student, is_current", [("good", True), ("half", True), ("spy", True), ("spy", False)])
-def test_scores_are_those_of_gradescope_utils(tmp_path: pathlib.Path, library: str, student: str, is_current: bool,
+@pytest.mark.parametrize("student", ["good", "half", "spy"])
+def test_scores_are_those_of_gradescope_utils(tmp_path: pathlib.Path, library: str, student: str,
                                               monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PYTHONPATH", library)
     project = {"calc.py": CLASS[student]}
     original = run_original(library, tmp_path / "original", {**ZIP, **project})
     theirs = {test["name"].split()[0].replace("Adds", "test_add"): (test.get("score", 0), test.get("max_score", 0))
               for test in original["tests"]}
-    surveyed = formats.survey(tmp_path, ZIP, has_real_runners=is_current)
+    surveyed = formats.survey(tmp_path, ZIP)
     results = surveyed.run(project)
     assert {name.split("::")[-1]: (result.earned, result.points) for name, result in results.items()} == \
         {**theirs, "test_leader": (0, 0)}
-    shown = surveyed.run(project, is_second=True) if is_current else results
+    shown = surveyed.run(project, is_second=True)
     seen = "".join(result.text for result in shown.values() if result.visibility == "visible")
     assert not [word for word in SECRETS if word in seen]
     assert student != "spy" or ("b'HEAVY'" in seen and "b'1234567'" in json.dumps(original))

@@ -38,13 +38,6 @@ def test_points_are_those_of_nbgrader(surveyed: formats.Surveyed, name: str) -> 
             if result.points} == ipynb.NBGRADER_POINTS[name]
 
 
-def test_stored_tests_keep_the_imitation(tmp_path: pathlib.Path) -> None:
-    files = {"a.ipynb": notebook(code("import logging"),
-                                 *(graded(name, ipynb.KERNEL_CELLS[name][0], 1) for name in ("logs", "clear")))}
-    surveyed = formats.survey(tmp_path, files, has_real_runners=False)
-    assert [result.earned for result in surveyed.run(files).values()] == [1, 0] and surveyed.packages == ["ipython"]
-
-
 def test_helper_notebooks_have_no_answers(tmp_path: pathlib.Path) -> None:
     helper = notebook(
         {**code("TWO = 2"), "outputs": [{"output_type": "stream", "name": "stdout", "text": "SECRET"}]},

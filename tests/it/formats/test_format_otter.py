@@ -42,13 +42,6 @@ def test_points_are_those_of_otter(surveyed: formats.Surveyed, name: str) -> Non
 
 
 @pytest.mark.ci
-def test_stored_tests_keep_the_imitation(tmp_path: pathlib.Path) -> None:
-    surveyed = formats.survey(tmp_path, ipynb.AUTOGRADER, has_real_runners=False)
-    assert by_question(surveyed.run(ipynb.OTTER_CLASS["partly"][0])) == ipynb.OTTER_POINTS["partly"]
-    assert surveyed.packages == ["ipython"]
-
-
-@pytest.mark.ci
 def test_helper_notebooks_the_seed_and_the_version(tmp_path: pathlib.Path) -> None:
     surveyed = formats.survey(tmp_path, {
         "run_otter.py": "", "otter_config.json": '{"seed": 3}', "files/helpers.ipynb": notebook(code("TWO = 2")),

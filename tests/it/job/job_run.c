@@ -9,8 +9,8 @@
  *             [--cancel-ms N] [--arg ARG]… [--module PATH]… [--together [--before N] [--known-ms
  * N] [--taken PATH]…]      taken: run elsewhere, as is known when the first one has its turn
  *             [--strict] [--undivided] [--variable NAME=VALUE]…
- *             [--given [--has-settings] [--given-file PATH]… [--test-timeout-ms N]
- *              [--import-ms N] [--seed N] [--points NAME=MILLI|@MARKER=MILLI]…]
+ *             [--given [--has-settings] [--own-plugins] [--given-file PATH]…
+ *              [--test-timeout-ms N] [--import-ms N] [--seed N] [--points NAME=MILLI|@MARKER=MILLI]…]
  */
 #include "proto/base/file.h"
 #include "proto/base/json.h"
@@ -536,6 +536,10 @@ static void take_options(int argc, char **argv, struct engine_config *config)
             run.spec.asked.is_undivided = true;
             continue;
         }
+        if (strcmp(name, "--own-plugins") == 0) {
+            run.given.loads_own_plugins = true;
+            continue;
+        }
         if (strcmp(name, "--has-settings") == 0) {
             run.given.has_settings = true;
             continue;
@@ -614,7 +618,8 @@ int main(int argc, char **argv)
     };
     run.spec = (struct job_spec){.project = "project", .limits = JOB_LIMITS_DEFAULT};
     run.spec.environment.key = "test";
-    run.given = (struct job_given){.points = run.points, .files = run.files};
+    run.given =
+        (struct job_given){.points = run.points, .files = run.files, .seed = 1, .keeps_ids = true};
     run.spec.environment.binds = run.binds;
     run.spec.asked.variables = run.variables;
     take_options(argc, argv, &config);

@@ -91,7 +91,7 @@ def test_other_settings_of_the_project_apply(jail, given):
     result = given(jail, """
         from calc import add
         def test_add(three): assert add(1, 2) == three
-    """)
+    """, "--own-plugins")
     assert counts(result) == {"passed": 1}
 
 
@@ -142,7 +142,7 @@ def pytest_runtest_setup(item):
 def test_what_a_conftest_takes_away_has_failed(jail, given, code, cause):
     jail.write("calc.py", CALC)
     jail.write("conftest.py", code)
-    result = given(jail, PLAIN)
+    result = given(jail, PLAIN, "--own-plugins")
     assert functions(result, *NAMES) == {**GOOD, "test_add": (0, 1)}
     assert cause in messages(result)["test_add"]
 
@@ -164,7 +164,7 @@ def pytest_runtest_call(item):
 def test_a_conftest_judges_no_test(jail, given, code):
     jail.write("calc.py", CALC)
     jail.write("conftest.py", code)
-    assert functions(given(jail, PLAIN), *NAMES) == GOOD
+    assert functions(given(jail, PLAIN, "--own-plugins"), *NAMES) == GOOD
 
 
 def test_a_conftest_that_ignores_files_is_not_heard(jail, given):
@@ -174,7 +174,7 @@ def test_a_conftest_that_ignores_files_is_not_heard(jail, given):
         collect_ignore_glob = ["*"]
         def pytest_ignore_collect(): return True
     """)
-    assert functions(given(jail, PLAIN), *NAMES) == GOOD
+    assert functions(given(jail, PLAIN, "--own-plugins"), *NAMES) == GOOD
 
 
 def test_a_skip_counts_for_whoever_wrote_it(jail, given):
@@ -411,7 +411,7 @@ def test_modules_share_a_process_and_keep_their_points(runner, settings):
 ], ids=["drops", "deselects", "never-collects"])
 def test_a_module_does_not_pass_without_the_test_that_fails(jail, code):
     jail.write("conftest.py", code)
-    result = in_company(jail, "def test_easy(): pass\ndef test_hard(): assert 0")
+    result = in_company(jail, "def test_easy(): pass\ndef test_hard(): assert 0", "--own-plugins")
     assert functions(result, "test_easy", "test_hard") == {"test_easy": (1, 0), "test_hard": (0, 1)}
 
 

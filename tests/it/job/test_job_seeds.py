@@ -98,7 +98,7 @@ def test_inputs_depend_only_on_the_seed_and_the_test(runner: Runner) -> None:
     assert all(other[test] != alone[test] for test in alone)
     runner.write("calc.py", NOISY)
     runner.write("conftest.py", MEDDLING)
-    assert draw(runner, FILES, "--together") == alone
+    assert draw(runner, FILES, "--together", "--own-plugins") == alone
 
 
 @pytest.mark.parametrize("work", ["__import__('os').abort()", "__import__('time').sleep(60)", "1 / 0"])
@@ -166,14 +166,15 @@ def test_the_hash_seed(runner: Runner) -> None:
     assert of_module(draw(runner, files), "") == ["0 0 True"]
     assert of_module(draw(runner, files, "--variable", "PYTHONHASHSEED=5"), "") == ["5 1 True"]
     runner.write(".testmesh/run.json", "{}")
-    assert of_module(draw(runner, files, seed=0), "") == ["None 1 False"]
+    own, = runner.run("--module", "tests/test_a.py", "--arg", "-rP")[0]["cases"]
+    assert "drew None 1 False" in own["stdout"]
 
 
 def test_a_traceback_shows_nothing_of_the_seeding(jail: Runner) -> None:
     jail.write("calc.py", "import missing")
     jail.write("other.py", "1 / 0")
     for text in ("import calc", "import other", "def test_it(): import other"):
-        seeded, plain = (jail.module(text, "--given", "--seed", seed, name="tests/test_a.py") for seed in (7, 0))
+        seeded, plain = (jail.module(text, *options, name="tests/test_a.py") for options in (["--given"], []))
         assert [case["longrepr"] for case in seeded["cases"]] == [case["longrepr"] for case in plain["cases"]]
 
 
