@@ -53,7 +53,6 @@ class Adviser:
     def __init__(self, settings: dict[str, Any], stream: Any) -> None:
         self.options: dict[str, str] = settings["options"]
         self.is_url: bool = settings["is_url"]
-        self.hides_frames: bool = settings.get("hides_frames", False)  # see Causes.hide_frames()
         self.stream = stream
         self.note_count = 0
         self.skips: set[tuple[str, str]] = set()  # the files and reasons that have been read

@@ -8,10 +8,10 @@ back, too, and so is one that skips itself after a failed connection. In all cas
 its remaining tests are not run here.
 
 A missing path or program is a sign only if the caller has it. The key "present" of withheld.json lists those that it
-is known to have. Others go into the test's report, and the caller looks. Without that key, every sign counts.
+is known to have. Others go into the test's report, and the caller looks.
 
 The key "local" of withheld.json says what the caller can do: "allowed", "forbidden" (--mesh-no-local; a test that is
-handed back is an error) or "service" (likewise, but variables only warn). Earlier releases send none.
+handed back is an error) or "service" (likewise, but variables only warn).
 
 Reasons, warnings and notes are sent as warnings of special categories, which plugin/mirror/local.py reads.
 """
@@ -62,7 +62,7 @@ def place_beside(root: str, names: list[str]) -> None:
 
 
 def make_empty_folders(root: str, listed: dict[str, Any]) -> None:
-    """Creates the caller's folders that have no files. They are also listed as withheld, for earlier releases."""
+    """Creates the caller's folders that have no files. The caller lists them as withheld, too."""
     for name in listed.get("empty", ()):
         with contextlib.suppress(OSError):
             os.makedirs(os.path.join(root, name), exist_ok=True)
@@ -119,22 +119,22 @@ class Handback:
         self.root = root
         self.is_served = bool(job["services"]) or os.path.isdir(os.path.join(root, services.KEPT))
         self.cut_short: dict[str, str] = {}  # the modules whose import has not finished here, with the reason
-        self.local: str = listed.get("local", "")
+        self.local: str = listed.get("local", "service")
         self.signs = signs.Signs()
         self.module = ""  # the path of the current test or collector
-        self.present: list[str] | None = listed.get("present") if self.local == "allowed" else None
+        self.present: list[str] = listed.get("present", [])
         self.signs_of: dict[Any, signs.Found] = {}  # by test module and shared fixture
         self.test_signs: signs.Found = {}  # of the current test or collector
         self.import_signs: dict[str, signs.Found] = {}  # of the collector that first imported each module, by name
         self.graph = neighbours.ImportGraph(root)
         self.moved: dict[str, str] = {}  # the modules that the caller runs, with the reason
         listed["variables"] = [*listed.get("variables", ()), *job.get("unusable", ())]
-        self.observer = observer.Observer(root, listed, self._on_use, self.signs if self.local else None)
+        self.observer = observer.Observer(root, listed, self._on_use, self.signs)
 
     def _on_use(self, kind: str, name: str) -> None:
         """Records a use, and aborts the test if possible. The observer calls this from any thread."""
         use = USES[kind].format(to_callers_path(name))
-        if not self.is_attributed or (kind == "variable" and self.local not in ("allowed", "forbidden")):
+        if not self.is_attributed or (kind == "variable" and self.local == "service"):
             self._warn("the suite " + use)
             return
         self.uses.append(use)
@@ -143,7 +143,7 @@ class Handback:
 
     def _take_signs(self) -> signs.Found:
         """Counts the signs since the last call for the current test and module, and returns them."""
-        found = self.signs.take() if self.local else {}
+        found = self.signs.take()
         self.signs_of.setdefault(self.module, {}).update(found)
         self.test_signs.update(found)
         return found
@@ -287,7 +287,7 @@ class Handback:
             self.uses += [self.tainted[fixture] for fixture in list_fixtures(item) if fixture in self.tainted]
         if call.excinfo and isinstance(call.excinfo.value, OSError) and call.excinfo.value.errno == errno.EXDEV:
             self.uses.append("moves or links a file between two file systems of the sandbox")
-        if self.local and call.excinfo and not self.uses and not outcome.excinfo:
+        if call.excinfo and not self.uses and not outcome.excinfo:
             self._judge_by_signs(item, outcome.get_result(), call.excinfo.value)
         if self.uses and not outcome.excinfo:
             self._hand_back(item, outcome.get_result())
@@ -316,7 +316,7 @@ class Handback:
         self._take_signs()
         found = self._gather_signs(item, with_module=counts)
         missed = list(filter(None, found.values()))
-        if self.present is not None and 0 < len(missed) <= MISSED_MAX:
+        if self.local == "allowed" and 0 < len(missed) <= MISSED_MAX:
             setattr(report, serial.MISSED, missed)
             found = {sign: name for sign, name in found.items() if not name or name in self.present}
         lacks_server = signs.CONNECTION in found and not (is_skip and lacks_module(error))

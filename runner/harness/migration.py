@@ -1,7 +1,7 @@
 """The jobs of a project's `migrate` command (node/prepare/stage_migrate.c). commands.py reads the task:
 
     {"title": str, "commands": [str], "folder": str, "inputs": [pattern], "outputs": [pattern], "bytes_max": int,
-     "step": "digest", "check" or "run", "needs_inputs": bool, "records": {name of kept data: JSON, newest first}}
+     "step": "digest", "check" or "run", "records": {name of kept data: JSON, newest first}}
 
 The first step hashes the declared inputs. The second compares the project with the records of the files that earlier
 runs of the command have read (reads.py). The third runs the command, and stores a layer for the project's later jobs,
@@ -56,8 +56,6 @@ def list_uploaded_packages(root: str, is_mirror: bool) -> set[str]:
 
 def digest(root: str, job: dict[str, Any], task: dict[str, Any]) -> str:
     """An output that exists before the command is an input, too."""
-    if not task["inputs"] and task["needs_inputs"]:
-        raise Mistake(NEEDS_INPUTS + "some nodes run an older release")
     paths = match(root, task, "inputs") | match(root, task, "outputs", may_be_absent=True)
     state = hashlib.sha256()
     for path in sorted(paths | list_uploaded_packages(root, job["asked"]["is_mirror"])):

@@ -104,11 +104,9 @@ class Probe:
 
 class Observer:
     """Calls `on_use` with the kind ("file", "package", "git", "variable") and the name of each use. An exception from
-    `on_use` aborts the use. `signs`, unless it is None, is the collector of signs.py. `listed` is the content of
-    withheld.json."""
+    `on_use` aborts the use. `signs` is the collector of signs.py. `listed` is the content of withheld.json."""
 
-    def __init__(self, root: str, listed: dict[str, Any], on_use: Callable[[str, str], None],
-                 signs: Any = None) -> None:
+    def __init__(self, root: str, listed: dict[str, Any], on_use: Callable[[str, str], None], signs: Any) -> None:
         self.root, self.on_use, self.signs = root, on_use, signs
         self.home = os.environ.get("HOME", "/home") + "/"
         self.has_git = bool(listed.get("git"))
@@ -127,9 +125,8 @@ class Observer:
         """Observes until the process ends."""
         sys.meta_path.append(self)
         self._watch_variables()
-        if self.files.names or self.signs:
-            self._watch_probes()
-            self._watch_events()
+        self._watch_probes()
+        self._watch_events()
 
     def is_project_frame(self, frame: FrameType) -> bool:
         return frame.f_code.co_filename.startswith(self.root + "/")
@@ -218,7 +215,7 @@ class Observer:
     def _find_probed(self, path: Any, fd: int | None = None, is_read: bool = False) -> str | None:
         path = self._locate(path, fd)
         name = self.files.find(path) if path.startswith(self.top) else None
-        if self.signs and path.startswith((self.home, *PROGRAMS)) and not exists(path) and is_deliberate(is_read):
+        if path.startswith((self.home, *PROGRAMS)) and not exists(path) and is_deliberate(is_read):
             self._miss(path if path.startswith(self.home) else basename(path))
         return name if name and self._is_missed(path) and is_deliberate(is_read) else None
 
@@ -226,9 +223,8 @@ class Observer:
         self.signs.miss("~/" + name[len(self.home):] if name.startswith(self.home) else name)
 
     def _check_socket(self, address: object) -> None:
-        if self.signs:
-            self.signs.note_connection(address)
-        if self.signs and isinstance(address, str) and address[:1] != "\0" and not exists(address):
+        self.signs.note_connection(address)
+        if isinstance(address, str) and address[:1] != "\0" and not exists(address):
             self.signs.add("the socket %s is missing" % address)
 
     def _find_read(self, path: Any) -> str | None:
@@ -267,8 +263,7 @@ class Observer:
         git_dir = variables.get("GIT_DIR", "")
         for argv, folder in withheld.split_commands(list(map(fsdecode, arguments)), self._locate(start)):
             places = [""] if "/" in argv[0] else variables.get("PATH", os.defpath).split(":")
-            if self.signs and withheld.is_program(argv[0]) and \
-                    not any(exists(join(folder, place, argv[0])) for place in places):
+            if withheld.is_program(argv[0]) and not any(exists(join(folder, place, argv[0])) for place in places):
                 self._miss(normpath(join(folder, argv[0])) if "/" in argv[0] else argv[0])
             if self.has_git and any(map(self._is_in_checkout, withheld.list_repositories(argv, folder, git_dir))):
                 return withheld.GIT

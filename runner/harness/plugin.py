@@ -244,7 +244,7 @@ class Watcher:
                 mismatch.end_if_ours(self.stream, error)
             self.error = error
             message, detail = self.causes.of(error)
-            if not self.collected and causes.adviser and causes.adviser.hides_frames:
+            if not self.collected and causes.adviser:
                 detail = self.causes.hide_frames(detail)
             causes.send_code(self.stream, message)
             self.say("%s\n\n%s" % (message, detail))

@@ -32,7 +32,7 @@ class Selection:
         self.read = {os.path.join(root, path) for path in (*listed["modules"], *listed["read"])}
         self.with_tests = {os.path.join(root, path) for path, rows in listed["modules"].items() if rows}
         self.alike: dict[str, str] = listed.get("alike", {})
-        imported, local = ({os.path.join(root, path) for path in listed.get(key, ())  # Earlier plugins list none.
+        imported, local = ({os.path.join(root, path) for path in listed.get(key, ())
                             if job["neighbours"] and path not in self.rows} for key in ("imported", "local"))
         self.neighbours = imported if job["neighbours"] == "all" else set()
         self.left_out = (imported | local) - self.neighbours

@@ -36,7 +36,7 @@ for statement in statements:
     for name in ("data/a.json", "pkg/__init__.py", "plain/a.txt"):
         os.mkdir(os.path.dirname(name))
         Path(name).touch()
-    observer.Observer(root, listed, lambda kind, name: told.add(name or kind)).install()
+    observer.Observer(root, listed, lambda kind, name: told.add(name or kind), mock.Mock()).install()
     try:
         exec(compile(statement, root + "/test_it.py", "exec"))
     except (OSError, ImportError, KeyError):
@@ -125,7 +125,7 @@ def describe():
             call(mock.create_autospec(each, return_value=1))) for each in (os.stat, os.lstat, os.access)])
     return os.stat
 original = describe()
-harness.load("observer").Observer(os.getcwd(), {"files": [".env"]}, print).install()
+harness.load("observer").Observer(os.getcwd(), {"files": [".env"]}, print, mock.Mock()).install()
 assert describe() is not original
 """
 
