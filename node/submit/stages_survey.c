@@ -62,11 +62,10 @@ static int start_survey(struct submit *self, const struct submit_facts *facts,
                         struct submit_effect *out, struct err *err)
 {
     const struct intake_project *tests = tests_of(self);
+    (void)facts;
     (void)err;
     if (!tests)
         return 0;
-    self->rules = rules_choose(self->input.seed ? RULES_FOR_NEW_TESTS : RULES_FOR_UPLOAD,
-                               rules_of_mesh(facts->version), self->input.rules);
     put_question(self, tests->given, &self->question);
     *out = (struct submit_effect){
         .kind = SUBMIT_SURVEY, .tests = tests, .question = buf_str(&self->question)};
