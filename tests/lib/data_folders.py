@@ -1,39 +1,120 @@
 """A small data folder of each release, with the responses that the release gave for it.
 
-To add that of a new release, list it in released.py, and run:
+To add that of a new release, list it in MADE_BY, and run:
 
     build/test-venv/bin/python tests/lib/data_folders.py
 
 Never make an existing archive again. Each has the folder `data`, without caches and the node's identity, and
-`responses.json`.
+`responses.json`. Those of MADE_BY also have the CLASSES, and the folder `backup` from `testmesh backup`.
 """
 from __future__ import annotations
 
 import json
+import subprocess
 import tarfile
 import tempfile
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import calculators
+import ipynb
 import released
 import zips
+from calculators import GOOD, LOOKS_UP, MODULE, SUM
 from course import STAFF, Course, ask, token_options
 from node import ROOT, Node
 
+FOLDER = Path(ROOT, "tests", "e2e", "upgrades", "data")
+MADE_BY = {
+    "format-2-classes": "a4f71426544a131dc41569024e842714177f0d95",
+    "format-3-classes": "3fc932f707e5a7375ee983cf9b6604f1ab076130",
+    "format-4-classes": "cb011e49beca099683087b7c7132c4ca39a19f9b",
+    "format-5-classes": "130d947043e7f46e428973723e258436ff897216",  # 0.3.0
+    "format-10": released.V0_8,
+}
 LEFT_OUT = ("envs", "cache", "runtime", "node.a.json", "node.b.json", "operator.token", "peers.txt")
+
 PROJECTS = {"good/test_a.py": "def test_a():\n    print('from a')\n",
             "bad/test_a.py": "import pytest\ndef test_fails(): assert 1 == 2\ndef test_skips(): pytest.skip('why')\n",
             "bad/test_b.py": zips.passing(2), "empty/readme.txt": "nothing to see\n"}
 # The rules for skipped tests, and for a student's conftest.py, have changed between releases.
-TESTS = {calculators.MODULE: calculators.TESTS + "\n\ndef test_more():\n    pytest.importorskip('more')\n",
+TESTS = {MODULE: calculators.TESTS + "\n\ndef test_more():\n    pytest.importorskip('more')\n",
          "testmesh.ini": "[testmesh]\nscale = 100\n\n[points]\ntest_add = 3\ntest_mul = 2\ntest_div = 5\n"}
-CLASS = {"Ana/calc.py": calculators.LOOKS_UP, "Ana/more.py": "", "Rui/calc.py": calculators.SUM,
-         "Eva/calc.py": calculators.SUM, "Eva/conftest.py": "import calc\ncalc.mul = lambda a, b: a * b\n"}
+CLASS = {"Ana/calc.py": LOOKS_UP, "Ana/more.py": "", "Rui/calc.py": SUM,
+         "Eva/calc.py": SUM, "Eva/conftest.py": "import calc\ncalc.mul = lambda a, b: a * b\n"}
 
 
-def archive_of(commit: str) -> Path:
-    return Path(ROOT, "tests", "e2e", "upgrades", "data", f"format-{released.ALL.index(commit) + 1}.tar.xz")
+class Class(NamedTuple):
+    students: dict[str, str]
+    tests: dict[str, str]
+    solution: dict[str, str] | None = None
+    first_format: int = 2
+
+
+def each(path: str, ana: str, eva: str, rui: str) -> dict[str, str]:
+    return {f"Ana/{path}": ana, f"Eva/{path}": eva, f"Rui/{path}": rui}
+
+
+def notebook(*cells: str) -> str:
+    return ipynb.notebook(*map(ipynb.code, cells))
+
+
+ADD, MUL, DIV = GOOD.split("\n\n\n")
+CALCULATORS = each("calc.py", GOOD, SUM, ADD)
+PLAIN = {MODULE: calculators.TESTS}
+SKIPS = """import pytest
+calc = pytest.importorskip("calc")
+def test_add(): assert calc.add(2, 3) == 5
+@pytest.mark.skipif(not hasattr(calc, "mul"), reason="not written")
+def test_mul(): assert calc.mul(2, 3) == 6
+@pytest.mark.xfail
+def test_hard(): assert calc.mul(2, 4) == 8
+@pytest.mark.skip
+def test_never(): pass
+"""
+GRADESCOPE = """import unittest
+from gradescope_utils.autograder_utils.decorators import partial_credit, weight
+import calc
+class TestCalc(unittest.TestCase):
+    @weight(1.5)
+    def test_add(self): self.assertEqual(calc.add(2, 3), 5)
+    @partial_credit(2)
+    def test_mul(self, set_score=None): set_score(2 if calc.mul(2, 3) == 6 else 2 / 3)
+"""
+# Releases have marked these differently, or withheld their marks. Each is stored under its name.
+CLASSES = {
+    "skips": Class(CALCULATORS, {MODULE: SKIPS}),
+    "points": Class(CALCULATORS, {**PLAIN, "testmesh.ini": "[points]\ntest_add = 21\ntest_mul = 11\n"}),
+    "syntax error": Class(CALCULATORS, {**PLAIN, "tests/test_typo.py": "def test_typo(:\n"}),
+    "all pass": Class(CALCULATORS, {MODULE: "def test_nothing(): pass\n"}),
+    "none passes": Class(CALCULATORS, {MODULE: "import calc\ndef test_add(): assert calc.add(2, 2) == 5\n"}),
+    "failing solution": Class(CALCULATORS, PLAIN, {"calc.py": LOOKS_UP}, 3),
+    "starter file": Class({**CALCULATORS, "Ana/more.py": "DONE = True\n"},
+                          {**PLAIN, "more.py": "DONE = False\n",
+                           "tests/test_more.py": "import more\ndef test_more(): assert more.DONE\n"}),
+    "updated helper": Class({**CALCULATORS, **each("helper.py", *["SIZE = 1\n"] * 3)},
+                            {MODULE: "import helper\n" + calculators.TESTS, "helper.py": "SIZE = 2\n"},
+                            {"calc.py": GOOD, "helper.py": "SIZE = 1\n"}, 3),
+    "notebook": Class(each("calc.ipynb", notebook(ADD, MUL, DIV), notebook(SUM), notebook(ADD, "1 / 0")), PLAIN,
+                      {"calc.ipynb": notebook(ADD, MUL, "import not_installed\n" + DIV)}, 3),
+    "gradescope": Class(CALCULATORS, {MODULE: GRADESCOPE}, None, 3),
+}
+# The routes below an evaluation, with the first data format whose responses are stored.
+ROUTES = {"": 2, "/tests": 2, "/matrix": 2, "/results.csv?tests=1": 2, "/junit.xml": 2, "/feedback.txt?project=Eva": 2,
+          "/check": 3, "/flaky": 3, "/gradescope.json?project=Eva": 3, "/recipes/Eva": 4, "/timeline": 5,
+          "/history/Eva": 10}
+# These fields describe the node that responds, which has another identity and address each time.
+OF_THE_NODE = {"stats": ("nodes", "load"), "timeline": ("names",)}
+
+
+def format_of(name: str) -> int:
+    return int(name.split("-")[1])
+
+
+def unpack(name: str, folder: Path) -> dict[str, Any]:
+    """Unpacks an archive, and returns its responses by path."""
+    subprocess.run(["tar", "--no-same-owner", "-xf", FOLDER / f"{name}.tar.xz"], cwd=folder, check=True)
+    return dict(json.loads((folder / "responses.json").read_text()))
 
 
 def read(node: Node, path: str) -> Any:
@@ -61,38 +142,71 @@ def assert_kept(before: object, now: object, where: str = "") -> None:
         assert before == now, f"{where}: {before!r} has become {now!r}"
 
 
-def fill(node: Node, commit: str) -> list[str]:
+def upload(node: Node, name: str, files: dict[str, str], *fields: Any) -> str:
+    """Returns the path of the finished evaluation."""
+    form = [("file", "project.zip", zips.of_files(files)), ("name", name), *fields]
+    return "/evaluation/" + str(evaluate(node, "/evaluation", form)["id"])
+
+
+def put(node: Node, path: str, body: Any) -> None:
+    response = ask(node, STAFF, "PUT", path, body)
+    assert response.status == 200, response
+
+
+def give_points(node: Node, run: str) -> list[str]:
+    put(node, run + "/criteria", {"criteria": [{"name": "tests", "max": 15}, {"name": "style", "max": 5}]})
+    put(node, run + "/points/Ana", {"points": {"style": 3.5}, "comments": {"style": "long lines"}})
+    return [run + "/points.csv"]
+
+
+def fill(node: Node, data_format: int) -> list[str]:
     """Stores one of each thing that the release knows. Returns the paths at which to read them."""
-    run = "/evaluation/" + evaluate(node, "/evaluation", [("file", "projects.zip", zips.of_files(PROJECTS))])["id"]
+    run = upload(node, "projects", PROJECTS)
     paths = [run, run + "/tests", run + "/logs/bad/test_a.py"]
-    if commit != released.COMMIT:
-        form = [("file", "class.zip", zips.of_files(CLASS)), ("tests", "tests.zip", zips.of_files(TESTS))]
-        run = "/evaluation/" + evaluate(node, "/evaluation", form)["id"]
-        paths += [run, run + "/tests"]
-    if commit not in (released.COMMIT, released.PREVIOUS):
+    if data_format >= 4:  # as `pytest --mesh` sends a folder
+        paths += [upload(node, name, {"test_a.py": zips.passing(1)}, ("options", '{"layout": "whole"}'))
+                  for name in ("one folder", "another folder")]
+    for name, case in {"class": Class(CLASS, TESTS), **CLASSES}.items():
+        if data_format < case.first_format:
+            continue
+        parts = {"tests": case.tests, "solution": case.solution}
+        run = upload(node, name, case.students,
+                     *((key, f"{key}.zip", zips.of_files(files)) for key, files in parts.items() if files))
+        paths += [run + route for route, first_format in ROUTES.items() if data_format >= first_format]
+        if name == "class" and data_format >= 10:
+            paths += give_points(node, run)
+    if data_format >= 3:
         course = Course.create(node, STAFF, TESTS, "Ana\nRui\nZoé\n")
-        course.hand_in("Ana", {"calc.py": calculators.LOOKS_UP})
-        course.hand_in("Rui", {"calc.py": calculators.SUM})
+        for student, code in ("Ana", ADD), ("Ana", LOOKS_UP), ("Rui", SUM):
+            course.hand_in(student, {"calc.py": code})
         course.wait_marked()
         run = f"/evaluation/{course.id}"
-        assert course.ask("PUT", run + "/marks/Rui", {"mark": 87.5, "comment": "oral exam"}).status == 200
+        put(node, run + "/marks/Rui", {"mark": 87.5, "comment": "oral exam"})
         paths += [course.path, run + "/results.csv?tests=1", run + "/code/Rui/calc.py"]
-    return paths
+        if data_format >= 10:
+            paths += give_points(node, run)
+    return [*paths, "/evaluation?limit=100", "/stats"]
 
 
-def make(commit: str, folder: Path) -> None:
+def make(name: str, folder: Path) -> None:
     """The node is killed, so that the next start has to read its log."""
+    program = released.program(MADE_BY[name])
     with Node(folder, *token_options(folder), "--python", "/usr/bin/python3", "--name", "node-1",
-              program=released.program(commit)) as node:
-        (folder / "responses.json").write_text(json.dumps({path: read(node, path) for path in fill(node, commit)}))
+              program=program) as node:
+        responses = {path: read(node, path) for path in fill(node, format_of(name))}
+        for path, response in responses.items():
+            for key in OF_THE_NODE.get(path.rpartition("/")[2], ()):
+                response.pop(key, None)
+        (folder / "responses.json").write_text(json.dumps(responses))
+        subprocess.run([program, "backup", "--data", node.data, folder / "backup"], check=True)
         node.kill()
-    with tarfile.open(archive_of(commit), "x:xz") as archive:
-        for name in "responses.json", "data":
-            archive.add(folder / name, name, filter=lambda entry: None if Path(entry.name).name in LEFT_OUT else entry)
+    with tarfile.open(FOLDER / f"{name}.tar.xz", "x:xz") as archive:
+        for part in "responses.json", "data", "backup":
+            archive.add(folder / part, part, filter=lambda entry: None if Path(entry.name).name in LEFT_OUT else entry)
 
 
 if __name__ == "__main__":
-    for release in released.ALL:
-        if not archive_of(release).exists():
+    for archive_name in MADE_BY:
+        if not (FOLDER / f"{archive_name}.tar.xz").exists():
             with tempfile.TemporaryDirectory() as scratch:
-                make(release, Path(scratch))
+                make(archive_name, Path(scratch))

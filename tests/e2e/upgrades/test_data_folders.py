@@ -1,32 +1,107 @@
-"""Opens the committed data folder of each release. This needs none of their programs."""
+"""Opens the committed data folders and backups of each release. This needs none of their programs."""
 from __future__ import annotations
 
-import json
+import contextlib
+import re
 import subprocess
 from pathlib import Path
-from typing import Any
+from typing import Any, Iterator
 
+import calculators
 import pytest
-import released
-from course import token_options
-from data_folders import archive_of, assert_kept, evaluate, read
+from course import STAFF, Course, token_options
+from data_folders import FOLDER, MADE_BY, assert_kept, evaluate, format_of, read, unpack
 from node import PROGRAM, Node
+
+ARCHIVES = sorted(path.name.partition(".")[0] for path in FOLDER.glob("*.tar.xz"))
+# The first format whose tests run today as they did then, and whose warnings give today's advice.
+SAME_MARKING = 10
+
+Responses = dict[str, Any]
+
+
+@contextlib.contextmanager
+def start(folder: Path, is_warm: bool = False) -> Iterator[Node]:
+    with Node(folder, *token_options(folder), "--allow-single", is_warm=is_warm) as node:
+        yield node
+    assert not list(folder.glob("data/quarantine/*"))
+    subprocess.run([PROGRAM, "verify", node.data], check=True)
+
+
+def without_advice(value: Any) -> Any:
+    """Keeps only the reason for which marks are withheld."""
+    if isinstance(value, dict):
+        return {key: without_advice(item) for key, item in value.items()}
+    if isinstance(value, list):
+        return [without_advice(item) for item in value]
+    return re.sub(r"(Nobody gets a mark, because .*?\.) [A-Z].*", r"\1", value) if isinstance(value, str) else value
+
+
+def evaluations(responses: Responses) -> Responses:
+    return {path: document for path, document in responses.items() if re.fullmatch(r"/evaluation/\d+", path)}
 
 
 def marks(document: Any) -> dict[str, float | None]:
     return {name: project["nota"] for name, project in document["projects"].items()}
 
 
-@pytest.mark.parametrize("release", released.ALL, ids=lambda commit: commit[:7])
-def test_it_reads_the_same_and_reruns_give_the_same_marks(release: str, tmp_path: Path) -> None:
-    subprocess.run(["tar", "--no-same-owner", "-xf", archive_of(release)], cwd=tmp_path, check=True)
-    responses = json.loads((tmp_path / "responses.json").read_text())
-    evaluations = {path: before for path, before in responses.items() if path.rpartition("/")[0] == "/evaluation"}
-    assert evaluations
-    with Node(tmp_path, *token_options(tmp_path), is_warm=True) as node:
-        for path, before in responses.items():
-            assert_kept(before, read(node, path), path)
-        for path, before in evaluations.items():
-            assert marks(evaluate(node, path + "/rerun", {"options": {}})) == marks(before)
-    assert not list(tmp_path.glob("data/quarantine/*"))
-    subprocess.run([PROGRAM, "verify", node.data], check=True)
+def assert_reads_the_same(node: Node, archive: str, responses: Responses) -> None:
+    for path, before in responses.items():
+        pair = [before, read(node, path)]
+        assert_kept(*(pair if format_of(archive) >= SAME_MARKING else without_advice(pair)), path)
+
+
+def assert_claims_no_more(node: Node, archive: str, responses: Responses) -> None:
+    """A field that was added later must not state anything that the release did not record."""
+    for path, before in evaluations(responses).items():
+        now = read(node, path)
+        assert ("caveats" in now) == ("caveats" in before)
+        assert read(node, path + "/timeline")["knows_redone"] == (format_of(archive) >= 5)
+        if "marking_rules" in now:
+            assert now["marking_rules"] == (format_of(archive) >= 4)
+        if format_of(archive) < 3:  # without control runs
+            assert not now.get("warnings")
+
+
+@pytest.mark.parametrize("archive", ARCHIVES)
+def test_a_data_folder_reads_the_same(archive: str, tmp_path: Path) -> None:
+    responses = unpack(archive, tmp_path)
+    assert evaluations(responses)
+    with start(tmp_path) as node:
+        assert_reads_the_same(node, archive, responses)
+        assert_claims_no_more(node, archive, responses)
+
+
+@pytest.mark.parametrize("archive", MADE_BY)
+def test_a_restored_backup_reads_the_same(archive: str, tmp_path: Path) -> None:
+    responses = unpack(archive, tmp_path)
+    subprocess.run([PROGRAM, "restore", "--data", tmp_path / "new" / "data", tmp_path / "backup"], check=True)
+    with start(tmp_path / "new") as node:
+        assert_reads_the_same(node, archive, responses)
+
+
+@pytest.mark.parametrize("archive", [pytest.param(name, marks=pytest.mark.soak if name.endswith("-classes") else ())
+                                     for name in ARCHIVES])
+def test_a_rerun_ends_and_the_earlier_evaluation_keeps_its_marks(archive: str, tmp_path: Path) -> None:
+    responses = unpack(archive, tmp_path)
+    with start(tmp_path, is_warm=True) as node:
+        for path, before in evaluations(responses).items():
+            rerun = evaluate(node, path + "/rerun", {"options": {}})
+            assert marks(read(node, path)) == marks(before)
+            assert marks(rerun).keys() == marks(before).keys()
+            if format_of(archive) >= SAME_MARKING:
+                assert marks(rerun) == marks(before), before["name"]
+
+
+@pytest.mark.parametrize("archive", [name for name in ARCHIVES if format_of(name) >= SAME_MARKING])
+def test_an_open_assignment_goes_on(archive: str, tmp_path: Path) -> None:
+    [assignment] = [found for path, found in unpack(archive, tmp_path).items() if path.startswith("/assignments/")]
+    with start(tmp_path, is_warm=True) as node:
+        course = Course(node, STAFF, assignment["id"])
+        before = course.students()
+        course.hand_in("Zoé", {"calc.py": calculators.SUM})
+        course.wait_marked()
+        after = course.students()
+        assert (after["Ana"], after["Rui"]) == (before["Ana"], before["Rui"])
+        assert after["Zoé"]["counted"]["tests_mark"] == before["Rui"]["counted"]["tests_mark"] > 0
+        assert after["Zoé"]["criteria"] == before["Rui"]["criteria"]
