@@ -6,7 +6,6 @@ import pytest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "lib"))
 
-import released  # noqa: E402
 import wrong  # noqa: E402
 import zips  # noqa: E402
 from browser import Browser  # noqa: E402
@@ -36,15 +35,6 @@ def node(tmp_path_factory):
     with Node(tmp_path_factory.mktemp("node"), is_warm=not oldest, env=oldest) as running:
         yield running
         assert running.is_alive(), running.tail()
-
-
-@pytest.fixture(scope="session")
-def old_program() -> str:
-    """The program of the first release with assignments."""
-    try:
-        return released.program(released.ASSIGNMENTS)
-    except released.NoHistory as why:
-        pytest.skip(str(why))
 
 
 @pytest.fixture
