@@ -413,6 +413,15 @@ static void check_unsupported(struct summary_project *self, const struct summary
     self->has_nota = false;
 }
 
+static void check_unmarked(struct summary_project *self, const struct doc_grading *grading)
+{
+    if (self->phase != SUMMARY_FINISHED || !self->has_nota || !grading || !grading->is_unmarked)
+        return;
+    self->message = "no mark yet: the staff must send the assignment's tests again";
+    self->is_ungraded = true;
+    self->has_nota = false;
+}
+
 static void fill_project(struct summary *self, const struct doc *doc, uint32_t p)
 {
     struct summary_project *project = &self->projects[p];
@@ -447,6 +456,8 @@ static void fill_project(struct summary *self, const struct doc *doc, uint32_t p
     check_lacks(project, from.lacks, doc->req->options.has_strict_verdicts);
     check_limits(project, &self->modules[project->first_module], plan);
     check_unsupported(project, &self->modules[project->first_module]);
+    if (p < self->project_count)
+        check_unmarked(project, self->grading);
     as_of_fill(project, &self->modules[project->first_module], doc);
     project->caveat_count = caveats_count(self, project);
     project->marks = summary_marks_of(&project->tally, self->scale);

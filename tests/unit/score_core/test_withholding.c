@@ -306,6 +306,17 @@ static void an_attempt_loses_its_mark_with_its_class(void **unused)
     assert_true(sum.withheld && !sum.projects[0].has_nota && !sum.has_mean_nota);
 }
 
+static void an_unmarked_attempt_gets_no_mark_and_is_no_fault(void **unused)
+{
+    (void)unused;
+    CLASS("!", ".", ".");
+    course.req.hand_in = (struct doc_hand_in){.assignment = 1, .student = 2};
+    course.grading.is_unmarked = true;
+    expect("-");
+    assert_true(sum.projects[0].is_ungraded && !sum.incomplete);
+    assert_non_null(strstr(sum.projects[0].message, "send the assignment's tests again"));
+}
+
 static void only_a_control_shows_a_syntax_error_of_the_tests(void **unused)
 {
     (void)unused;
@@ -422,6 +433,7 @@ int main(void)
         cmocka_unit_test(with_a_solution_only_its_imports_count),
         cmocka_unit_test(tests_that_any_project_passes_give_no_marks),
         cmocka_unit_test(an_attempt_loses_its_mark_with_its_class),
+        cmocka_unit_test(an_unmarked_attempt_gets_no_mark_and_is_no_fault),
         cmocka_unit_test(only_a_control_shows_a_syntax_error_of_the_tests),
         cmocka_unit_test(a_control_that_did_not_run_says_why),
         cmocka_unit_test(tests_without_worth_say_why),
