@@ -7,7 +7,6 @@
 #include "node/doc/doc.h"
 #include "proto/base/json.h"
 
-#define CRITERIA_VERSION     11 /* the first version of the protocol whose nodes apply criteria */
 #define CRITERIA_MAX         50
 #define CRITERION_NAME_MAX   60 /* bytes */
 #define CRITERION_MAX_POINTS 10000

@@ -19,7 +19,6 @@
 #include "node/score/summary.h"
 #include "proto/base/json.h"
 
-#define REVIEW_VERSION     4    /* the first version of the protocol whose nodes apply reviews */
 #define REVIEW_COMMENT_MAX 2000 /* bytes */
 
 /* Says whether review_apply() makes the warnings of this kind. */

@@ -619,7 +619,8 @@ void document_put(struct buf *text, const struct view *view, const struct host_l
         put_texts(&out, "formats", view->doc->req->grading->formats,
                   view->doc->req->grading->format_count);
     if (summary->grading && summary->grading->module_count > 0)
-        json_out_key_uint(&out, "marking_rules", rules_marking(rules_of_tests(summary->grading)));
+        json_out_key_uint(&out, "marking_rules",
+                          rules_apply_to_tests(summary->grading, RULE_REAL_RUNNERS));
     if (summary->grading && summary->grading->is_timeout_chosen && !view->is_student)
         json_out_key_real(&out, "test_timeout_s", summary->grading->test_timeout_ms / 1e3, 3);
     put_flag(&out, "own_plugins", summary->grading && summary->grading->loads_own_plugins);

@@ -101,8 +101,8 @@ static void send_recipe(const struct request *request, const struct view *view)
         download_blob(request, view->doc->id, project->ini, 0, &kind);
     else
         request_refuse(request, ERR_NOT_FOUND, LOG_NOT_FOUND,
-                       "the project has no recipe: it has not been prepared, or its evaluation "
-                       "follows the rules of an earlier release");
+                       "the project has no recipe: it has not been prepared, or an older release "
+                       "has run it");
 }
 
 /* Each handler first builds a view of the whole evaluation, because the results of other projects

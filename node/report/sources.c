@@ -53,7 +53,7 @@ static int flatten_patch(struct pending *pending, const struct patched *tree, st
 }
 
 /* Handles a bundle that ends with a listing of its files, in the pool. The listing is cut off a
- * download, because clients of earlier releases would refuse the bundle with it. */
+ * download, because it is no part of the archive. */
 static bool read_listed(struct pending *pending)
 {
     const struct sources *self = (struct sources *)pending;

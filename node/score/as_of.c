@@ -107,7 +107,7 @@ void as_of_fill(struct summary_project *project, const struct summary_module *mo
 {
     const struct doc_req *req = doc->req;
     const struct doc_plan *plan = doc_plan(doc, project->p);
-    if (!plan || !rules_apply(req, RULE_PACKAGE_DATES))
+    if (!plan)
         return;
     project->as_of = plan->recipe.choices.as_of;
     project->todays_error = plan->recipe.choices.todays_error;
@@ -115,10 +115,9 @@ void as_of_fill(struct summary_project *project, const struct summary_module *mo
         return;
     struct doc_project source;
     doc_project(doc, project->p, &source);
-    if (source.committed_s > 0 && rules_apply(req, RULE_AS_DECLARED) && !plan->recipe.is_locked) {
+    if (source.committed_s > 0 && !plan->recipe.is_locked) {
         project->is_aged =
-            plan->recipe.is_date_open && rules_apply(req, RULE_DATE_ADVICE) &&
-            has_unexplained_failure(project, modules) &&
+            plan->recipe.is_date_open && has_unexplained_failure(project, modules) &&
             write_day(source.committed_s, YEAR_S / 2, req->created_ms, project->suggested_date);
         return;
     }

@@ -117,9 +117,7 @@ static void put_share(const struct timeline *timeline, const char *before, uint6
  * not. */
 static bool may_divide(const struct doc *doc, const struct doc_rec *rec)
 {
-    const struct doc_req *req = doc->req;
-    bool is_graded = doc_has_given_tests(req);
-    return rules_apply(req, RULE_DIVIDED_FILES) && !is_graded && !is_serial(doc, rec->p) &&
+    return !doc_has_given_tests(doc->req) && !is_serial(doc, rec->p) &&
            !doc_plan(doc, rec->p)->slices && (uint64_t)rec->tally.passed + rec->tally.failed > 1;
 }
 
@@ -156,7 +154,7 @@ static struct bottleneck diagnose_run(const struct timeline *timeline, struct bu
     measure_overlap(timeline, &stats);
     const struct doc_req *req = timeline->doc->req;
     bool is_timed = !timeline->is_skewed && timeline->untimed == 0;
-    bool knows_gaps = is_timed && !stats.has_loss && doc_own_tests_have(req, RULE_TIMED_REPEATS);
+    bool knows_gaps = is_timed && !stats.has_loss && !doc_has_given_tests(req);
     /* Repeats delay the end only while no other module runs. */
     uint64_t repeats_ms = u64_min(stats.repeats_ms, stats.idle_ms - stats.prepared_ms);
     uint64_t preparing_ms = sum_periods_ms(timeline, PERIOD_PREPARING);

@@ -204,8 +204,8 @@ static void check_single_project(struct doubts *self)
 {
     const struct summary *summary = self->summary;
     const struct doc_req *req = self->doc->req;
-    if (!rules_apply(req, RULE_ONE_PROJECT_WARNING) || summary->project_count != 1 ||
-        req->kind != DOC_ZIP || summary->hand_in.assignment || req->projects[0].files < 2)
+    if (summary->project_count != 1 || req->kind != DOC_ZIP || summary->hand_in.assignment ||
+        req->projects[0].files < 2)
         return;
     for (size_t i = 0; i < summary->module_count; i++)
         if (!summary->modules[i].rec || !summary->modules[i].rec->missing)

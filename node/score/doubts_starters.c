@@ -1,6 +1,6 @@
 /* Applies RULE_STARTER_FILES. A starter file among the tests replaces the students' work, so nobody
- * passes its tests. A student who has filled it in gets no mark. With RULE_HANDED_OUT_COPIES, an
- * untouched copy of a file that the instructor has corrected since does not count as filled in. */
+ * passes its tests. A student who has filled it in gets no mark. An untouched copy of a file that
+ * the instructor has corrected since does not count as filled in. */
 #include "node/score/doubts.h"
 
 #include "proto/base/mem.h"

@@ -40,7 +40,7 @@ static char *normalised(const char *rest)
 }
 
 /* `pytest --mesh` calls each project "project", and gives the evaluation the name of its folder.
- * Requests that nodes before 0.3.0 may have keep the identity that those nodes count them by. */
+ * Results without RULE_FOLDER_IDENTITY keep the name by which /stats has always counted them. */
 static const char *folder_name(const struct doc_req *req, uint32_t p)
 {
     const char *name = req->projects[p].name;

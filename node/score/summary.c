@@ -270,7 +270,7 @@ static void fill_running(struct summary *self, const struct doc *doc,
         add_progress(module, &run->tally,
                      live->now_ms > run->start_ms ? live->now_ms - run->start_ms : 0, run->addr,
                      run->n);
-        if (doc_own_tests_have(doc->req, RULE_LISTED_REPEATS))
+        if (!doc_has_given_tests(doc->req))
             module->repeats |= run->repeats;
     }
 }
@@ -608,7 +608,7 @@ void summary_init(struct summary *out, const struct doc *doc, const struct summa
             out->repository = doc->req->projects[0].name;
     }
     out->projects = mem_new_array(count_with_controls(out) + 1, sizeof *out->projects);
-    out->knows_caveats = doc_own_tests_have(doc->req, RULE_CAVEATS);
+    out->knows_caveats = rules_apply(doc->req, RULE_CAVEATS) && !doc_has_given_tests(doc->req);
     fill_modules(out, doc);
     if (live)
         fill_running(out, doc, live);

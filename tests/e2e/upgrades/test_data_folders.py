@@ -93,6 +93,14 @@ def test_a_rerun_ends_and_the_earlier_evaluation_keeps_its_marks(archive: str, t
                 assert marks(rerun) == marks(before), before["name"]
 
 
+def test_a_rerun_keeps_the_points_of_tests_without_exact_weights(tmp_path: Path) -> None:
+    """The tests keep their switches, so today's results are read by the rules of format 2."""
+    [(path, before)] = [item for item in evaluations(unpack("format-2-classes", tmp_path)).items()
+                        if item[1]["name"] == "points"]
+    with start(tmp_path, is_warm=True) as node:
+        assert marks(evaluate(node, path + "/rerun", {"options": {}})) == marks(before)
+
+
 @pytest.mark.parametrize("archive", [name for name in ARCHIVES if format_of(name) >= SAME_MARKING])
 def test_an_open_assignment_goes_on(archive: str, tmp_path: Path) -> None:
     [assignment] = [found for path, found in unpack(archive, tmp_path).items() if path.startswith("/assignments/")]

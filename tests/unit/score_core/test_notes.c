@@ -2,7 +2,6 @@
 #include "graded.h"
 #include "node/score/as_of.h"
 #include "node/score/skips.h"
-#include "tests/lib/switches.h"
 
 #define COMMIT_S      1596800000 /* 2020-08-07 */
 #define YEAR_LATER_MS ((COMMIT_S + UINT64_C(31536000)) * 1000)
@@ -61,18 +60,17 @@ static void a_date_is_suggested_if_most_modules_miss_a_name_of_a_library(void **
     assert_string_not_equal(note(), "");
     course.grading.module_count = 1;
     assert_string_equal(note(), "");
-    course.req.grading = NULL;
-    course.req.switches.rules = DOC_RULES;
-    assert_string_equal(note(), "");
 }
 
-static void a_strict_run_of_an_old_commit_suggests_its_date(void **unused)
+static void a_strict_run_of_an_old_commit_with_a_lock_suggests_its_date(void **unused)
 {
     (void)unused;
     OWN("");
     fail_import(0, "TypeError");
     course.projects[0].committed_s = COMMIT_S;
     course.req.created_ms = 2 * YEAR_LATER_MS;
+    course.req.pythons = (struct doc_words){(const char *[]){"3.9", "3.13"}, 2};
+    course.works[0].plan.recipe.is_locked = true;
     assert_string_equal(note(), "");
     course.req.options.has_strict_verdicts = true;
     assert_non_null(strstr(note(), "--as-of 2020-08-07,"));
@@ -142,7 +140,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_an_old_commit_has_a_date),
         cmocka_unit_test(a_date_is_suggested_if_most_modules_miss_a_name_of_a_library),
-        cmocka_unit_test(a_strict_run_of_an_old_commit_suggests_its_date),
+        cmocka_unit_test(a_strict_run_of_an_old_commit_with_a_lock_suggests_its_date),
         cmocka_unit_test(a_record_has_the_most_frequent_reasons_of_skips),
         cmocka_unit_test(many_skips_are_summed_by_reason),
     };

@@ -64,8 +64,6 @@ static enum shown judge(const char *results, enum doc_marking rules, bool trusts
     struct summary summary;
     unsigned changed;
     assert_int_equal(doc_apply(doc, &(struct delta){.id = 7, .req = &req}, &changed, NULL), 0);
-    assert_int_equal(doc_version(doc),
-                     rules ? rules_first_version(RULE_REAL_RUNNERS) : DOC_VERSION_RULES);
     for (uint32_t p = 0; p < countof(projects); p++)
         add_project(doc, p, results[p]);
     summary_init(&summary, doc, NULL);

@@ -2,7 +2,6 @@
 #include "node/score/bottleneck.h"
 
 #include "proto/base/mem.h"
-#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -30,11 +29,8 @@ static int begin(void **unused)
     static struct doc_module modules[MODULES];
     for (size_t m = 0; m < MODULES; m++)
         modules[m].path = m == 0 ? "first.py" : "other.py";
-    req = (struct doc_req){.name = "p",
-                           .created_ms = CREATED_MS,
-                           .switches.rules = DOC_RULES,
-                           .projects = &project,
-                           .project_count = 1};
+    req = (struct doc_req){
+        .name = "p", .created_ms = CREATED_MS, .projects = &project, .project_count = 1};
     plan = (struct doc_plan){.ballot = {1, 1}, .modules = modules};
     periods.count = 0;
     return 0;
@@ -210,14 +206,12 @@ static void lost_work_is_blamed_neither_on_a_module_nor_on_too_few_nodes(void **
     expect(30, BOTTLENECK_NOTHING, "waited for 20 s of the run's 30 s, after work was lost.");
 }
 
-static void time_without_modules_gets_a_cause_if_repeats_are_timed(void **unused)
+static void time_without_modules_gets_a_cause(void **unused)
 {
     (void)unused;
     struct doc_rec *first = ran("a", 30, 35);
     ran("a", 35, 35);
     ran("a", 35, 39);
-    expect(40, BOTTLENECK_NOTHING, "");
-    req.switches.rules = DOC_RULES_CAVEATS;
     expect(40, BOTTLENECK_NOTHING, "Preparing, or waiting for a slot, took 30 s");
     periods = (struct periods){
         {{0, PERIOD_AWAITING_SLOT}, {21000, PERIOD_PREPARING}, {29000, PERIOD_RUNNING}}, 3};
@@ -394,7 +388,7 @@ int main(void)
         TEST(running_modules_have_bars_until_now),
         TEST(periods_end_with_the_timeline),
         TEST(lost_work_is_blamed_neither_on_a_module_nor_on_too_few_nodes),
-        TEST(time_without_modules_gets_a_cause_if_repeats_are_timed),
+        TEST(time_without_modules_gets_a_cause),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
