@@ -556,10 +556,10 @@ struct weights_share weights_share(const struct weights *self,
                                    const struct weights_function *function,
                                    const struct weights_row *row)
 {
+    if (!rules_apply_to_tests(self->grading, RULE_FAILING_SKIPS))
+        return (struct weights_share){.good = row->result->good, .tests = count_ran(row)};
     struct weights_share share = {row->result->good, count_cases(row),
                                   count_cases(row) - count_ran(row)};
-    if (!rules_apply_to_tests(self->grading, RULE_FAILING_SKIPS))
-        return share;
     if (function->source == WEIGHTS_BY_POOL)
         return share;
     if (row->result->is_missed)
