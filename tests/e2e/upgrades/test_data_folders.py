@@ -9,13 +9,14 @@ from typing import Any, Iterator
 
 import calculators
 import pytest
-from course import STAFF, Course, token_options
+from course import STAFF, Course, ask, token_options
 from data_folders import FOLDER, MADE_BY, assert_kept, evaluate, format_of, read, unpack
 from node import PROGRAM, Node
 
 ARCHIVES = sorted(path.name.partition(".")[0] for path in FOLDER.glob("*.tar.xz"))
 # The first format whose tests run today as they did then, and whose warnings give today's advice.
 SAME_MARKING = 10
+OLDER_TESTS = "An older release has stored the tests"
 
 Responses = dict[str, Any]
 
@@ -29,11 +30,11 @@ def start(folder: Path, is_warm: bool = False) -> Iterator[Node]:
 
 
 def without_advice(value: Any) -> Any:
-    """Keeps only the reason for which marks are withheld."""
+    """Keeps only the reason for which marks are withheld, and drops the advice to send older tests again."""
     if isinstance(value, dict):
         return {key: without_advice(item) for key, item in value.items()}
     if isinstance(value, list):
-        return [without_advice(item) for item in value]
+        return [without_advice(item) for item in value if not (isinstance(item, str) and item.startswith(OLDER_TESTS))]
     return re.sub(r"(Nobody gets a mark, because .*?\.) [A-Z].*", r"\1", value) if isinstance(value, str) else value
 
 
@@ -86,6 +87,9 @@ def test_a_rerun_ends_and_the_earlier_evaluation_keeps_its_marks(archive: str, t
     responses = unpack(archive, tmp_path)
     with start(tmp_path, is_warm=True) as node:
         for path, before in evaluations(responses).items():
+            if before.get("formats") and format_of(archive) < 4:  # stored for an imitated grader
+                assert "send the tests again" in ask(node, STAFF, "POST", path + "/rerun").json()["detail"]
+                continue
             rerun = evaluate(node, path + "/rerun", {"options": {}})
             assert marks(read(node, path)) == marks(before)
             assert marks(rerun).keys() == marks(before).keys()
@@ -93,10 +97,11 @@ def test_a_rerun_ends_and_the_earlier_evaluation_keeps_its_marks(archive: str, t
                 assert marks(rerun) == marks(before), before["name"]
 
 
-def test_a_rerun_keeps_the_points_of_tests_without_exact_weights(tmp_path: Path) -> None:
-    """The tests keep their switches, so today's results are read by the rules of format 2."""
+@pytest.mark.parametrize("name", ["points", "skips"])
+def test_a_rerun_of_tests_without_control_runs_keeps_their_weights(name: str, tmp_path: Path) -> None:
+    """The tests have no seed, so today's results are read by the rules of format 2."""
     [(path, before)] = [item for item in evaluations(unpack("format-2-classes", tmp_path)).items()
-                        if item[1]["name"] == "points"]
+                        if item[1]["name"] == name]
     with start(tmp_path, is_warm=True) as node:
         assert marks(evaluate(node, path + "/rerun", {"options": {}})) == marks(before)
 
