@@ -107,17 +107,15 @@ def more_requires(lines):
 def describe(root, args=(), formats=None):
     """`formats` is runner/formats/_survey.py, for an instructor's tests."""
     asked = read_request(args)
-    names, packages, notes, are_all = formats.survey_project(root, asked.has_real_runners) if formats else \
-        ([], [], [], False)
+    names, packages, notes, are_all = formats.survey_project(root) if formats else ([], [], [], False)
     ini_files = load_files(root, asked.settings)
-    if asked.has_real_runners:
-        promote_given(ini_files, asked.folder)
+    promote_given(ini_files, asked.folder)
     if asked.is_mirror:
         return clean(describe_mirror(root, asked, ini_files))
     rows = parse_items(packages)
     found = describe_upload(root, lambda project: describe_folder(project, asked, rows, are_all, ini_files), asked)
     run = dict(found.run, formats=names) if names else found.run
-    if asked.paths and "CHOSEN_PATHS" in asked.rules:  # The plugin's are for --lf, which enters every folder.
+    if asked.paths:  # The plugin's are for --lf, which enters every folder.
         run = dict(run, chosen={"paths": asked.paths, "keeps_folders": asked.has_own_command})
     return clean(as_json(found._replace(notes=notes + found.notes, run=run)))
 
@@ -135,8 +133,7 @@ def name_formats(root, args):
     whole, entries = Project(root), os.listdir(root)
     is_inside = len(entries) == 1 and os.path.isdir(os.path.join(root, entries[0]))
     inner = Project(root, entries[0]) if is_inside else whole
-    asked = read_request(args)
-    inner.ini_files, inner.rules = load_files(root, asked.settings), asked.rules
+    inner.ini_files = load_files(root, read_request(args).settings)
     rows = [row for file in nearest_files(inner) for row in file["rows"]]
     mistake = find_mistake("testmesh.ini", rows)
     if mistake:

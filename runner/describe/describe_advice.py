@@ -5,7 +5,7 @@ table for that as run["advice"]:
 
     {"options": {module: "--group NAME" or "--extra NAME"},     modules in lower case
      "is_url": bool,                                            the sender cannot change a file
-     "hides_frames": true}                                      of libraries, in an error at start-up; optional
+     "hides_frames": true}                                      of libraries, in an error at start-up
 """
 from typing import Any, Dict, List, Sequence, Set, Tuple
 
@@ -36,5 +36,4 @@ def find_advice(project: Project, request: Request, installed: Sequence[Row], py
         for name in sorted(packages - listed):
             direct.update(dict.fromkeys(sorted(modules_of(name)), option))
             indirect.update(dict.fromkeys(EXTRA_MODULES.get(name, "").split(), option))
-    return {"options": {**indirect, **direct}, "is_url": request.is_url,
-            **({"hides_frames": True} if "WHOLE_JOB" in request.author_rules else {})}
+    return {"options": {**indirect, **direct}, "is_url": request.is_url, "hides_frames": True}

@@ -12,7 +12,6 @@ from describe_command import (
 )
 from describe_job import (
     Command, Installs, Named, find_checkout, find_invocation, list_commands, list_named, read_installs,
-    read_installs_as_released,
 )
 from describe_places import is_within
 from describe_project import TOP, Project, strings
@@ -31,14 +30,14 @@ HARMLESS = re.compile(r"(-s|--(capture|cov-config|no-cov|cache-clear|full-trace|
 
 
 class Ci(NamedTuple):
-    """The main job that tests the project; without the rule WHOLE_JOB, the first."""
+    """The main job that tests the project."""
     job: Job
     commands: List[Command]
     installs: Installs
     declared_pythons: List[int]  # minor versions, of this job and of others
-    named: Sequence[Named] = ()  # `installs` lacks these
-    whole_lists: Sequence[str] = ()  # those of `installs.files` that it installs in any case
-    all_pythons: Sequence[int] = ()  # minor versions, of all jobs that must pass
+    named: Sequence[Named]       # `installs` lacks these
+    whole_lists: Sequence[str]   # those of `installs.files` that it installs in any case
+    all_pythons: Sequence[int]   # minor versions, of all jobs that must pass
 
     @property
     def calls_runner(self) -> bool:
@@ -88,30 +87,23 @@ def selects_few(command: Command) -> bool:
 
 
 def select_main_jobs(project: Project, jobs: List[JobCommands], modules: List[str]) -> List[JobCommands]:
-    """Returns the jobs that must pass and run the most `modules`. With WHOLE_JOB, those that test every change on
-    Linux, and not just a selection, come first."""
+    """Returns the jobs that must pass and run the most `modules`. Those that test every change on Linux, and not
+    just a selection, come first."""
     def count_modules(commands: List[Command]) -> int:
         paths = [path for each in commands if each.rank for path in each.rank == 2 and list_paths(each) or
                  [each.locate(".")]]
         return sum(any(is_within(os.path.join(project.root, module), path) for path in paths) for module in modules)
 
     jobs = [(job, commands) for job, commands in jobs if commands and not job.may_fail]
-    if "WHOLE_JOB" in project.author_rules:
-        jobs = [(job, commands) for job, commands in jobs if not job.is_side and
-                not all(selects_few(each) for each in commands if each.rank == commands[-1].rank)] or jobs
+    jobs = [(job, commands) for job, commands in jobs if not job.is_side and
+            not all(selects_few(each) for each in commands if each.rank == commands[-1].rank)] or jobs
     counted = [(count_modules(commands), job, commands) for job, commands in jobs]
     return [each[1:] for each in counted if each[0] == max(count for count, _, _ in counted)]
 
 
-def list_declared_pythons(project: Project, main: List[JobCommands]) -> List[int]:
+def list_declared_pythons(main: List[JobCommands]) -> List[int]:
     """If one of the `main` jobs leaves its version open, as with "3.x", nothing is declared."""
-    def is_open(job: Job, commands: List[Command]) -> bool:
-        return not job.versions or not all(re.match(r"3\.\d|2\.|[a-z]", each) for each in job.versions) or \
-            not is_whole and any(re.search(r"\buv .*(--python|-p)[ =]3", " ".join(each.words)) for each in commands)
-
-    is_whole = "WHOLE_JOB" in project.author_rules
-    is_known = "STATED_SETUP" in project.rules or any(commands[-1].rank == 2 for _, commands in main)
-    if any(is_open(*each) for each in main) or not is_known:
+    if not all(job.versions and all(re.match(r"3\.\d|2\.|[a-z]", each) for each in job.versions) for job, _ in main):
         return []
     return sorted({minor for job, _ in main for minor in job.pythons})
 
@@ -119,42 +111,29 @@ def list_declared_pythons(project: Project, main: List[JobCommands]) -> List[int
 def find_ci(project: Project, owner: Project, modules: List[str], requested: List[Row]) -> Optional[Ci]:
     """`owner` is the folder that has the project's lists of packages, and `modules` are its tests. The `requested`
     requirements replace those of the job."""
-    is_declared, is_whole = "AS_DECLARED" in project.rules, "WHOLE_JOB" in project.author_rules
-
     def is_near(job: Job, commands: List[Command]) -> bool:
-        if is_declared:
-            return find_checkout(project, job) == project.root or \
-                any(each.rank == commands[-1].rank and covers(project, each) for each in commands)
-        folder = os.path.normpath(job.folder).rstrip(".")
-        return not folder or not project.folder or is_within(folder, project.folder)
+        return find_checkout(project, job) == project.root or \
+            any(each.rank == commands[-1].rank and covers(project, each) for each in commands)
 
-    jobs = [(job, list_commands(project, job)) for job in find_test_jobs(project, "steps") if job.test_script]
+    jobs = [(job, list_commands(project, job)) for job in find_test_jobs(project) if job.test_script]
     jobs = [pair for pair in jobs if is_near(*pair)]
     if not jobs:
         return None
-    main = select_main_jobs(project, jobs, modules) if is_declared else []
-    job, commands = min(main, key=lambda pair: not has_only_supported(pair[0])) if is_whole and main else jobs[0]
+    main = select_main_jobs(project, jobs, modules)
+    job, commands = min(main, key=lambda pair: not has_only_supported(pair[0])) if main else jobs[0]
     extras = list(extras_of(owner))
-    unwanted = set() if is_whole else {"setuptools"}
-    if not is_declared:
-        installs = read_installs_as_released(job, extras)
-        return Ci(job, commands, installs._replace(packages=[row for row in installs.packages
-                                                             if row.name not in unwanted]), [])
     note_count = len(owner.notes)
     groups = list(groups_of(owner))
     del owner.notes[note_count:]  # Most groups are not installed, so their flaws do not matter.
     installs = read_installs(commands, owner.root, extras, groups)
-    named = list_named(commands, owner.root) if "STATED_SETUP" in project.rules else []
-    others = [row for row in installs.packages if row not in [each.row for each in named] and row.name not in unwanted]
-    ci = Ci(job, commands, installs._replace(packages=others), list_declared_pythons(project, main),
-            [each for each in named if each.row.name not in package_names(requested) | unwanted])
-    if not is_whole:
-        return ci
+    named = list_named(commands, owner.root)
+    others = [row for row in installs.packages if row not in [each.row for each in named]]
     # A program in another folder, such as .lint/bin/pip, installs into another environment.
     certain = read_installs([each for each in commands if not each.is_conditional and os.path.dirname(each.words[0])
                              in ("", os.path.dirname(commands[-1].words[0]))], owner.root, [], [])
-    return ci._replace(whole_lists=certain.files, all_pythons=sorted(
-        {minor for each, _ in jobs if not each.may_fail for minor in each.pythons}))
+    return Ci(job, commands, installs._replace(packages=others), list_declared_pythons(main),
+              [each for each in named if each.row.name not in package_names(requested)], certain.files,
+              sorted({minor for each, _ in jobs if not each.may_fail for minor in each.pythons}))
 
 
 def find_import_path(project: Project, ci: Ci) -> Dict[str, str]:
@@ -170,7 +149,7 @@ def find_import_path(project: Project, ci: Ci) -> Dict[str, str]:
 
 def note_script(project: Project, ci: Ci) -> None:
     """Quotes a test command such as `make test`."""
-    if ci.commands and ci.commands[-1].rank == 1 and "STATED_SETUP" in project.rules:
+    if ci.commands and ci.commands[-1].rank == 1:
         words = [word for word in ci.commands[-1].words if not re.match(r"\w+=", word)]  # A value may be a secret.
         project.note("the job %s of %s runs `%s`, which is not read; pytest runs with the project's settings" % (
             ci.job.name, ci.job.file, mask_credentials(" ".join(words)).replace("$VALUE", "…")))
@@ -215,7 +194,7 @@ def note_options(project: Project, ci: Ci, addopts: str, env: Dict[str, str]) ->
     """Quotes the options that all test commands of the job have, and that are not in effect."""
     calls = [(each, call) for each, call in zip(ci.commands, map(find_invocation, ci.commands))
              if call and (not project.above or covers(project, each))]
-    added = ci.job.env.get("PYTEST_ADDOPTS", "") if "STATED_SETUP" in project.rules else ""
+    added = ci.job.env.get("PYTEST_ADDOPTS", "")
     calls = [(each, call if call.is_django else call._replace(words=sum(split_commands(added), []) + call.words))
              for each, call in calls or [(last, Invocation("pytest", [], [])) for last in ci.commands[-1:] if added]]
     if not calls:

@@ -12,7 +12,7 @@ from describe_project import Project
 RELEASE_DAYS = {8: 14, 9: 5, 10: 4, 11: 24, 12: 2}
 USUAL_RELEASE_DAY = 7
 OLDEST_PYTEST_DAY = "2021-08-30"  # the release date of 6.2.5, the oldest supported pytest
-YOUNG_MINOR = 15  # Many packages have no wheels from this Python on. Another value needs a new rule.
+YOUNG_MINOR = 15  # Many packages have no wheels from this Python on.
 
 
 class Date(NamedTuple):
@@ -40,15 +40,15 @@ def is_later(version: str, day: str) -> bool:
 
 def rank_youth(request: Request, version: str) -> int:
     """A sort key that puts the versions from YOUNG_MINOR on last, oldest first. The default keeps its place."""
-    is_young = "NEWEST_PYTHON" in request.rules and minor_of(version) >= YOUNG_MINOR and version != request.versions[0]
+    is_young = minor_of(version) >= YOUNG_MINOR and version != request.versions[0]
     return minor_of(version) if is_young else 0
 
 
 def order_pythons(request: Request, day: str) -> List[str]:
     """Sorts the available versions: those that existed on `day`, newest first, and then the later ones, oldest first.
-    Versions outside of `request.dated_pythons` come last. Under AS_DECLARED, the default leads if it existed, except
-    in the retry after its failure."""
-    keeps_default = "AS_DECLARED" in request.author_rules and not request.dated_pythons
+    Versions outside of `request.dated_pythons` come last. With `is_as_author`, the default leads if it existed,
+    except in the retry after its failure."""
+    keeps_default = request.is_as_author and not request.dated_pythons
 
     def rank(version: str) -> Tuple[bool, bool, bool, int, int]:
         minor, later = minor_of(version), is_later(version, day)
@@ -61,7 +61,7 @@ def order_pythons(request: Request, day: str) -> List[str]:
 
 def cap_pythons(request: Request, date: Date, versions: List[str]) -> List[str]:
     """Returns those of `versions` that suit the date, or else the first. They are in the order of `date.pythons`."""
-    if not date.day or "AS_DECLARED" not in request.author_rules:
+    if not date.day or not request.is_as_author:
         return versions
     usable = set(map(minor_of, request.dated_pythons or versions))
     return [each for each in versions if minor_of(each) in usable and not is_later(each, date.day)] or versions[:1]

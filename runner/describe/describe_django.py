@@ -1,5 +1,5 @@
-"""Uses a Django project's manage.py, under the rule WHOLE_JOB: imports from its folder, and quotes the steps of the
-workflow's test job that call it."""
+"""Uses the manage.py of a Django project that is installed as its author would do it: imports from its folder, and
+quotes the steps of the workflow's test job that call it."""
 import os
 import re
 import shlex
@@ -33,7 +33,7 @@ class JobSteps(str):
 def find_django_path(project: Project, run: Dict[str, Any], addopts: str) -> List[str]:
     """Returns the folder of a manage.py, if Django's settings can be imported only from there. pytest-django looks for
     it above pytest's arguments, but some of our runs have none."""
-    if "WHOLE_JOB" not in project.author_rules:
+    if not project.is_as_author:
         return []
     keys = find_pytest_settings(project)[2]
     module = "".join(re.findall(r"--ds[= ]([\w.]+)", addopts)[-1:]) or run["env"].get("DJANGO_SETTINGS_MODULE") or \
@@ -78,7 +78,7 @@ def list_steps(project: Project, ci: Ci) -> List[Tuple[Command, Invocation]]:
 def note_steps(project: Project, asked: Request, ci: Optional[Ci], setup: Optional[Dict[str, Any]]) -> None:
     """Adds a note that the node shows only for a failed run. --setup would replace the project's own `setup`, so a
     project with one gets no note."""
-    if not ci or setup or not asked.lacks_setup or "WHOLE_JOB" not in asked.author_rules:
+    if not ci or setup or not asked.lacks_setup:
         return
     script = "\n".join(line for step in ci.job.steps for line in split_lines(step.script))
     quoted: List[str] = []

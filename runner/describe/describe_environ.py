@@ -37,10 +37,9 @@ class Read(NamedTuple):
 class Code:
     """The source texts of a project. A file is parsed only when a search finds one of its words in it."""
 
-    def __init__(self, texts: List[str], conftests: str, has_mixins: bool) -> None:
+    def __init__(self, texts: List[str], conftests: str) -> None:
         self.texts = texts
         self.conftests = conftests  # the joined text of all conftest.py files
-        self.has_mixins = has_mixins  # whether a class of settings has the fields of all its bases, or only of one
         self.parsed: Dict[str, List[ast.AST]] = {}
 
     def nodes(self, words: Iterable[str], also: str = "") -> Iterator[ast.AST]:
@@ -210,7 +209,7 @@ def read_fields(code: Code) -> Iterator[Read]:
             for base in node.bases if last_name(base) in bases]
         for node, base in classes:
             prefix, fields = prefixes[base], inherited.get(base, {})
-            for each in reversed(list_lineage(code, node)) if code.has_mixins else [node]:
+            for each in reversed(list_lineage(code, node)):
                 prefix, fields = env_prefix(each, prefix), merge_fields(fields, each)
             prefixes[node.name], inherited[node.name] = prefix, fields
             for name, field in fields.items():

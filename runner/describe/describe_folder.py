@@ -13,7 +13,7 @@ from describe_given import (
     add_displaced, drop_students_lists, find_pinned, follows_given_list, let_given_decide, put_given_first,
 )
 from describe_job_variables import find_job_variables, note_missing
-from describe_lists import add_versions, choose_lists, choose_rules, in_plain_form, keep_own
+from describe_lists import add_versions, choose_lists, in_plain_form, keep_own
 from describe_local import source_roots
 from describe_origins import find_unsupported
 from describe_places import find_name_clash
@@ -61,7 +61,7 @@ def start_run(project: Project, asked: Request, tox: Optional[Tox], settings: Di
 
 def choose_other_pythons(asked: Request, python: PythonChoice, ci: Optional[Ci]) -> Sequence[str]:
     """Returns the Python versions to try for wheels: only the workflow's versions, if a node has one."""
-    minors = ci.job.pythons if ci and "AS_IN_CI" in asked.rules and not python.is_declared else ()
+    minors = ci.job.pythons if ci and not python.is_declared else ()
     tested = [version for version in (python.version, *python.others) if version and minor_of(version) in minors]
     return [version for version in python.others if version in tested or not tested]
 
@@ -72,7 +72,7 @@ def gather_variables(project: Project, asked: Request, testmesh: Settings, tox: 
     if ci and not tox and "PYTHONPATH" not in testmesh.env:
         stated = {**stated, **find_import_path(project, ci)}
     # A job that calls tox gives the tests only some of its variables.
-    if ci and not tox and "WHOLE_JOB" in asked.rules and (ci.calls_runner or not find_file(project)):
+    if ci and not tox and (ci.calls_runner or not find_file(project)):
         job = find_job_variables(project, ci, services, asked, {*for_django, *stated, *testmesh.env},
                                  bool(testmesh.setup) or not asked.lacks_setup)
         stated = {**stated, **job.taken}
@@ -87,14 +87,14 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
                     ini_files: List[Dict[str, Any]]) -> Description:
     """`packages` are the requirements of the format of an instructor's tests. With `are_all`, that format lets no
     student add any. `ini_files` are every testmesh.ini of the upload."""
-    project.ini_files, project.rules, project.author_rules = ini_files, asked.rules, asked.author_rules
-    project.demotes_tests_require = "WEAK_TESTS_REQUIRE" in asked.author_rules and not asked.extras
+    project.ini_files, project.is_primary, project.is_as_author = ini_files, True, asked.is_as_author
+    project.demotes_tests_require = asked.is_as_author and not asked.extras
     project.answers = load_answers(project.top, asked.answers)
     testmesh = read_settings(project)
-    rules = choose_rules(asked, testmesh)
-    project.tag = choose_tag(asked.tags) if rules.is_as_author else {}
-    if "PROJECT_TOOLS" in asked.rules:
-        find_metadata(project, may_ask=not asked.given)
+    detects_packages = not testmesh.names_requirements
+    installs_all = detects_packages and asked.is_as_author  # The project is built, and gets all its groups for tests.
+    project.tag = choose_tag(asked.tags) if installs_all else {}
+    find_metadata(project, may_ask=not asked.given)
     date = find_date(project, testmesh.as_of, asked)
 
     settings = pytest_settings(project)
@@ -104,21 +104,19 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
     candidates, is_cut = find_candidates(project, settings)
 
     owner = project.enter(project.lender) if project.lender else project  # of the lists of packages
-    has_ci = "WORKFLOWS" in asked.rules and rules.is_as_author
-    ci = find_ci(project, owner, candidates, asked.packages) if has_ci else None
-    lists = choose_lists(owner, rules, tox, ci)
+    ci = find_ci(project, owner, candidates, asked.packages) if installs_all else None
+    lists = choose_lists(owner, tox, ci, detects_packages, installs_all)
     follows_given = asked.given and follows_given_list(project)
     lists = put_given_first(project, lists) if follows_given else lists
     # A student's line may have to stand in for one of the instructor's that a node cannot install.
-    are_all = are_all and follows_given and "STUDENTS_PINS" in asked.rules and \
-        not any(row.problem and row.place.is_given for row in lists.basic.rows)
-    if follows_given and "INSTRUCTORS_SET" in asked.rules and not are_all:
+    are_all = are_all and follows_given and not any(row.problem and row.place.is_given for row in lists.basic.rows)
+    if follows_given and not are_all:
         lists = add_displaced(project, lists)
     for each in lists.longest_first() if project.lender else ():
         each.source, each.why = project.lender + ": " + each.source, "the nearest list above the folder"
     own = own_dependencies(project)
     run = start_run(project, asked, tox, settings, candidates)
-    packages, is_installed = expand_self_install(project, packages) if asked.has_real_runners else (packages, False)
+    packages, is_installed = expand_self_install(project, packages)
     refusal = add_requested(owner, asked, lists.longest_first(), packages) or tox_refusal
 
     services = find_services(project, testmesh.services, asked, [row.head for row in lists.basic.rows])
@@ -126,7 +124,7 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
     parts = keep_own(owner, lists)
     for part in parts:
         part.path = os.path.normpath(project.lender + part.path)
-    if "LOCAL_METADATA" in asked.rules and parts:
+    if parts:
         run["locals"] = list(filter(None, (own_metadata(part.inner) for part in parts)))
     run["paths"] = [part.path for part in parts] + source_roots(project) + run.get("paths", [])
     if project.lender:
@@ -139,47 +137,44 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
     python = find_python(project, asked, testmesh, own_dependencies(owner).python, date,
                          None if find_file(project) else ci)
     in_use = python.version or "".join(date.pythons[:1])
-    add_versions(project, rules, lists, testmesh, in_use)
+    add_versions(project, lists, testmesh, in_use)
     if asked.given:
         lists = (drop_students_lists if are_all else let_given_decide)(project, lists)
     if are_all:
         run["has_fixed_packages"] = True
     plain = in_plain_form(owner, lists)
     pinned = find_pinned(project, plain.full, run)
-    unsupported = "PACKAGE_ORIGINS" in asked.author_rules and \
+    unsupported = asked.is_as_author and \
         find_unsupported(owner, plain.full or plain.basic, (lists.full or lists.basic).rows)
     if unsupported:
         run["unsupported"] = unsupported
-    build = find_build(project, rules.detects_packages, rules.is_as_author)
+    build = find_build(project, detects_packages, installs_all)
     if build["is_declared"]:
         run["build"] = name_versions(project)
-    if build["is_declared"] and "BUILD_CHANGES" in asked.author_rules:
         run["keeps_changes"] = True
-    if rules.is_as_author:
+    if installs_all:
         run["advice"] = find_advice(owner, asked, (plain.full or plain.basic).rows, in_use)
 
     modules = run["tests"] or candidates
     listed = package_names(lists.longest_first()[0].rows)
-    is_as_declared = "AS_DECLARED" in asked.author_rules
     if ci and not tox:
         note_paths(project, asked, ci, listed, modules)
     if ci and not tox and not asked.has_arguments:
         note_options(project, ci, settings["addopts"], run["env"])
     if ci and not asked.has_arguments and not find_file(project):
         note_script(project, ci)
-    if is_as_declared:
+    if asked.is_as_author:
         note_load_tests(project, modules, asked.paths)
-    if is_as_declared and project.above:
+    if asked.is_as_author and project.above:
         note_modules_above(project, listed | {part.name for part in parts if part.name})
-    may_be_dated = "PACKAGE_DATES" in asked.rules and not asked.given
     tests = Tests(
         settings=settings, candidates=modules, is_cut=is_cut,
         files=[] if tox and asked.paths else find_test_files(project, modules),
         is_simple=bool(candidates) and not is_cut and not find_name_clash(project.root, candidates) and
         is_simple(project, settings, run, lists._replace(basic=plain.basic).longest_first()),
-        error_filter=find_error_filter(project, modules) if may_be_dated else None,
+        error_filter=None if asked.given else find_error_filter(project, modules),
         near=explain_no_tests(project, settings, modules))
-    follows_wheels = "PYTHON_BY_WHEELS" in asked.author_rules and not tox and (is_as_declared or not date.day)
+    follows_wheels = asked.is_as_author and not tox
     source = Source(
         name=own.name, python_bytes=count_source_bytes(project), has_src_layout=has_src_layout(project),
         may_need_newer=not project.questions and may_need_newer(project, asked, python),

@@ -52,7 +52,7 @@ class FullList:
         self.names = package_names(found.rows)
         # A student's rows for these must reach the node, which knows whether the instructor's apply.
         self.given = package_names(row for row in found.rows + found.constraints
-                                   if "INSTRUCTORS_SET" in project.rules and row.place.is_given and row.place.number)
+                                   if row.place.is_given and row.place.number)
         self.used: List[str] = []
         self.for_developers: List[Group] = []
         self.has_test_list = any("test" in name.lower() for name in self.files)

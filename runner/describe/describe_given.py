@@ -1,9 +1,9 @@
-"""Lets the instructor's list of packages decide in a class (the rule INSTRUCTORS_LIST).
+"""Lets the instructor's list of packages decide in a class.
 
 That list becomes the basic one, so it is installed even if the student's lists cannot be. Those may add packages, but
-have no say on a package that the instructor names. Under INSTRUCTORS_SET they have none on its dependencies either.
-Only the node knows those, so it gets the two lists apart, and joins them (runner/env/given_set.h). Under
-STUDENTS_PINS it then applies the student's pins of the dependencies that the code needs (runner/env/given_pins.h).
+have no say on a package that the instructor names, nor on its dependencies. Only the node knows the dependencies, so it
+gets the two lists apart, and joins them (runner/env/given_set.h). It then applies the student's pins of the
+dependencies that the code needs (runner/env/given_pins.h).
 """
 import os
 from dataclasses import replace
@@ -21,8 +21,7 @@ from describe_settings import read_settings
 
 def follows_given_list(project: Project) -> bool:
     """If the instructor's testmesh.ini names the packages, no other list is read."""
-    return "INSTRUCTORS_LIST" in project.rules and not (
-        has_given_settings(project) and read_settings(project).names_requirements)
+    return not (has_given_settings(project) and read_settings(project).names_requirements)
 
 
 def find_given_lists(project: Project) -> List[str]:
@@ -113,7 +112,7 @@ def drop_students_lists(project: Project, lists: Lists) -> Lists:
 def find_pinned(project: Project, full: Optional[PackageList], run: Dict[str, Any]) -> Optional[PackageList]:
     """Returns the complete list `full` with the imports by which the node chooses among its pins. Adds to `run` the
     imports by which it tries them."""
-    if "STUDENTS_PINS" not in project.rules or not full or not full.extends_given:
+    if not full or not full.extends_given:
         return None
     own, given = read_students_code(project), read_code(project, True)
     run["imports"] = sorted(own.imports | given.imports)
@@ -123,16 +122,15 @@ def find_pinned(project: Project, full: Optional[PackageList], run: Dict[str, An
 
 def let_given_decide(project: Project, lists: Lists) -> Lists:
     """The last change to the complete lists of a student."""
-    has_sets = "INSTRUCTORS_SET" in project.rules
     given = replace(keep_given(project, lists.basic), is_given=True)
     is_all_given = replace(lists.basic, is_given=True) == given
-    if has_sets and follows_given_list(project) and find_given_lists(project):
+    if follows_given_list(project) and find_given_lists(project):
         full = lists.full or replace(lists.basic, source=given.source + " + the project's settings")
         has_more = lists.full or not is_all_given
         return Lists(given, replace(full, extends_given=True, is_resolved=None) if has_more else None)
     if follows_given_list(project):
         drop_overruled(project, lists)
-    lists.basic.is_given = has_sets and is_all_given or None
+    lists.basic.is_given = is_all_given or None
     return lists
 
 

@@ -58,7 +58,7 @@ def describe_upload(top: str, describe: Callable[[Project], Description], asked:
         borrower = Project(top, project.folder, asked.is_url)
         borrower.lender = lender
         borrowed = describe(borrower)
-        return make_droppable(borrowed, alone) if "AS_DECLARED" in asked.author_rules else borrowed
+        return make_droppable(borrowed, alone) if asked.is_as_author else borrowed
 
     if folder:
         project = Project(top, folder, asked.is_url)

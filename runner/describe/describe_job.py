@@ -1,7 +1,6 @@
 """Finds the installed packages and the test calls in the commands of a workflow's job, without running a command."""
 import os
 import re
-import shlex
 from typing import Any, Dict, Iterable, Iterator, List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_command import Argument, Invocation, parse_invocation, split_arguments, split_script
@@ -18,10 +17,10 @@ ACTIONS = ("install", "sync", "add", "export", "compile", "run")
 PROGRAM = re.compile(r"py\.?test|python[\d.]*|coverage|make|.*\.(py|sh)")  # which ends the options of `uv run`
 NO_TEST = re.compile(r"(^| )(--version|-V|pip[\d.]* show|which|grep)( |$)")
 OTHER_SYSTEM = re.compile(r"(?i)(?!.*(!|\|\||ubuntu|linux)).*(windows|macos)")  # in the condition of a step
-VALUED_PIP = re.compile(r"-[rceift]|--(requirement|constraint|editable|(extra-)?index-url|index|find-links|target|group"
-                        r"|extra|python|(no|only)-binary|upgrade-strategy|trusted-host)")
-VALUED = re.compile(VALUED_PIP.pattern + r"|-[pC]|--(package|project|directory|resolution|prerelease|env-file|timeout"
-                    r"|retries|progress-bar|cache-dir|exclude-newer|override|index-strategy|torch-backend|link-mode)")
+VALUED = re.compile(r"-[rceiftpC]|--(requirement|constraint|editable|(extra-)?index-url|index|find-links|target|group"
+                    r"|extra|python|(no|only)-binary|upgrade-strategy|trusted-host|package|project|directory|resolution"
+                    r"|prerelease|env-file|timeout|retries|progress-bar|cache-dir|exclude-newer|override|index-strategy"
+                    r"|torch-backend|link-mode)")
 # A command that has no other launcher or option than these installs from the usual index, and for the tests.
 PLAIN_START = re.compile(r"(sudo |(poetry|pipenv|pdm|uv) run )?(\S*(python|PYTHON)\S* (-I )?-m ?)?"
                          r"(\S*pip[\d.]* install|uv pip|uvx|uv run|(uv|poetry|pdm) add) ")
@@ -76,7 +75,7 @@ def list_commands(project: Project, job: Job) -> List[Command]:
     for step in (step for step in job.steps if not OTHER_SYSTEM.match(step.condition)):
         folder = os.path.join(top, expand(step.folder))
         for words, is_in_branch in split_script(expand(step.script)):
-            rank = 0 if NO_TEST.search(" ".join(words)) else rank_script(" ".join(words), project.author_rules)
+            rank = 0 if NO_TEST.search(" ".join(words)) else rank_script(" ".join(words))
             found.append(Command(words, folder, bool(step.condition) or is_in_branch, rank))
             folder = found[-1].locate(words[1]) if words[1:] and words[0] == "cd" else folder
     last = max(reversed(range(len(found))), key=lambda at: found[at].rank, default=0)
@@ -164,25 +163,3 @@ def list_named(commands: List[Command], root: str) -> List[Named]:
         if command.rank == commands[-1].rank:
             break
     return found
-
-
-def split_as_released(script: str) -> Iterator[List[str]]:
-    for command in re.split(r"\n|&&|\|\|?|;(?=\s*(?:then|fi|do|pip|python|pytest|cd)\b)", script.replace("\\\n", " ")):
-        try:
-            yield shlex.split(re.sub(r"\$\{\{.*?\}\}", "$VALUE", command), comments=True)
-        except ValueError:
-            continue
-
-
-def read_installs_as_released(job: Job, extras: List[str]) -> Installs:
-    """For requests without AS_DECLARED, which must get the same packages on the nodes of 0.4.0 and 0.5.0."""
-    packages = []
-    for words in (words for step in job.steps for words in split_as_released(step.script)):
-        at = next((at for at, word in enumerate(words) if re.fullmatch(r"pip[\d.]*", word)), len(words))
-        if words[at + 1:at + 2] == ["install"]:
-            arguments = split_arguments(words[at + 2:], lambda option, _: VALUED_PIP.fullmatch(option))
-            packages += parse_packages(each.value for each in arguments if not each.name)
-    text = "\n".join(step.script for step in job.steps)
-    named = re.findall(r"(?:\.[\"']?\[|--extras?[= ][\"']?|install .*-E )([\w, -]+?)(?=\]| -|[\"']|$)", text, re.M)
-    wanted = extras if "--all-extras" in text else map(normalise, re.split(r"[, ]+", " ".join(named)))
-    return Installs(list(dict.fromkeys(packages)), extras=list(dict.fromkeys(wanted)))

@@ -1,4 +1,4 @@
-"""Gives the tests all variables of the workflow's main test job (the rule WHOLE_JOB).
+"""Gives the tests all variables of the workflow's main test job.
 
 Half of a configuration is worse than none: a password without its host, or SQLite in place of the job's database. So
 the variables count together, and only if their servers and the steps that prepare them run.

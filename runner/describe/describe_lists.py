@@ -12,29 +12,14 @@ from describe_groups import find_extended, find_grouped, find_named, find_of_job
 from describe_local import LocalPackage, find_local_packages, has_module, resolve_folder
 from describe_origins import add_origins, yield_torch_index
 from describe_project import Project
-from describe_reader import LEAST, LEAST_OF_RECIPES, PRE, check_rows, write_row
+from describe_reader import LEAST_FOR_TESTS, PRE, check_rows, write_row
 from describe_recipe import add_constraints
-from describe_request import Request
 from describe_requirements import ORIGINS, PackageList, find_requirements, own_dependencies, place_rows, title_of
 from describe_rows import Row
 from describe_settings import Settings
 from describe_tox import Tox
 from describe_tox_packages import tox_requirements
 from describe_uv import follow_uv
-
-
-class Rules(NamedTuple):
-    """The choices that testmesh makes for a project. Each generation of requests keeps those of its release, and a
-    testmesh.ini that names the packages turns them off."""
-    detects_packages: bool  # Sources other than testmesh.ini count.
-    follows_uv: bool        # uv's overrides and its export of uv.lock apply.
-    is_as_author: bool      # The project is built, and gets all of its groups for tests.
-
-
-def choose_rules(asked: Request, testmesh: Settings) -> Rules:
-    detects = not testmesh.names_requirements
-    return Rules(detects_packages=detects, follows_uv=detects and "PROJECT_TOOLS" in asked.rules,
-                 is_as_author=detects and asked.is_as_author and not asked.given)
 
 
 class Lists(NamedTuple):
@@ -51,17 +36,18 @@ class Lists(NamedTuple):
         return [each for each in reversed(self) if each]
 
 
-def choose_lists(project: Project, rules: Rules, tox: Optional[Tox], ci: Optional[Ci]) -> Lists:
+def choose_lists(project: Project, tox: Optional[Tox], ci: Optional[Ci], detects_packages: bool,
+                 has_groups: bool) -> Lists:
+    """With `detects_packages`, sources other than testmesh.ini count. With `has_groups`, all groups for tests do."""
     if tox:
         return Lists(tox_requirements(project, tox))
     basic = find_requirements(project)
-    full = find_full(project, basic) if rules.detects_packages else None
+    full = find_full(project, basic) if detects_packages else None
     lists = Lists(basic, full)
-    if rules.is_as_author:
+    if has_groups:
         lists = lists._replace(grouped=find_grouped(project, basic, full or basic, ci))
     if ci:
-        if "AS_IN_CI" in project.rules:
-            lists = lists._replace(extended=find_extended(project, lists.longest_first()[0], ci))
+        lists = lists._replace(extended=find_extended(project, lists.longest_first()[0], ci))
         lists = lists._replace(of_job=find_of_job(project, lists.longest_first()[0], ci))
         lists = lists._replace(named=find_named(project, lists.longest_first()[0], ci))
         lists = lists._replace(whole=find_whole(project, lists.longest_first()[0], ci))
@@ -84,30 +70,27 @@ def keep_own(project: Project, lists: Lists) -> List[LocalPackage]:
     return parts
 
 
-def add_versions(project: Project, rules: Rules, lists: Lists, testmesh: Settings, python: str) -> None:
+def add_versions(project: Project, lists: Lists, testmesh: Settings, python: str) -> None:
     """Applies uv.lock and the key `constraints` to the complete lists. `python` is the chosen version, or ""."""
-    if rules.follows_uv:
+    if not testmesh.names_requirements:
         follow_uv(project, lists.longest_first(), python)
     add_constraints(project, testmesh, lists.longest_first())
 
 
 def in_plain_form(project: Project, lists: Lists) -> Lists:
     """Returns the lists as an installer may see them. A rejected row outside of the basic list costs only a note."""
-    least = LEAST_OF_RECIPES if "PACKAGE_DATES" in project.rules else LEAST
     title = partial(title_of, project)
 
     def locate(item: str, source: str) -> str:
         return source if source in ORIGINS else project.locate_item(item, source)
 
     def check(found: PackageList, notes: List[str]) -> PackageList:
-        has_origins = "PACKAGE_ORIGINS" in project.rules
         (rows, rejected), (constraints, more) = (
-            check_rows(list(map(yield_torch_index, each)) if has_origins else each, notes, least, title, locate,
-                       "STUDENTS_PINS" in project.rules and bool(found.extends_given))
+            check_rows(list(map(yield_torch_index, each)), notes, LEAST_FOR_TESTS, title, locate,
+                       bool(found.extends_given))
             for each in (found.rows, found.constraints))
         plain = replace(found, rows=rows, constraints=constraints, rejected=rejected + more)
-        if has_origins:
-            add_origins(project, plain, found.list_locks())
+        add_origins(project, plain, found.list_locks())
         return plain
 
     def check_longer(found: PackageList, kept: Tuple[str, ...] = ("offer",)) -> PackageList:

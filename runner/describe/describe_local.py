@@ -23,7 +23,6 @@ class LocalPackage:
 
     def __init__(self, project: Project, folder: str) -> None:
         self.inner = inner = Project(os.path.join(project.root, folder), is_url=project.is_url)
-        inner.rules = project.rules & {"STATED_SETUP"}
         own = own_dependencies(inner)
         poetry = table(inner.pyproject, "tool", "poetry").get("name")
         self.name = own.name or (normalise(poetry) if isinstance(poetry, str) else None)
@@ -76,7 +75,7 @@ def member_folders(project: Project) -> List[str]:
                     table(read_pipfile(project), "packages"), table(read_pipfile(project), "dev-packages")):
         found += [value["path"] for value in sources.values() if isinstance(value, dict) and
                   isinstance(value.get("path"), str)]
-    settings = [project.pyproject, project.toml("hatch.toml")] if "STATED_SETUP" in project.rules else []
+    settings = [project.pyproject, project.toml("hatch.toml")]
     return found + [folder for folder in map(name_own_folder, OWN_FOLDER.finditer(repr(settings)))
                     if any(project.exists(folder + "/" + name) for name in ("pyproject.toml", "setup.py"))]
 

@@ -43,7 +43,7 @@ NAME = r"[A-Za-z0-9]([\w.-]{0,200}[A-Za-z0-9])?"
 def describe_mirror(top: str, request: Request, ini_files: List[Dict[str, Any]]) -> Dict[str, Any]:
     upload, project = Project(top), Project(top, request.directory)
     project.notes.clear()  # The notes so far are about pyproject.toml and the like, which do not apply here.
-    project.ini_files, project.rules = ini_files, request.rules
+    project.ini_files = ini_files
     try:
         environment = json.loads(upload.read(ENVIRONMENT) or "")
         requirements = read_packages(environment, list_folder(upload, SITE))

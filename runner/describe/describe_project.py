@@ -10,7 +10,7 @@ import glob
 import os
 import re
 import stat
-from typing import Any, Callable, Dict, FrozenSet, List, Optional, Sequence, Set, TypeVar
+from typing import Any, Callable, Dict, List, Optional, Sequence, Set, TypeVar
 
 from describe_document import document_text
 from describe_places import find_repository_top
@@ -72,8 +72,8 @@ class Project:
         self.notes: List[str] = []
         self.facts: List[str] = []  # like notes, but they cannot explain a result; the recipe shows them
         self.ini_files: List[Dict[str, Any]] = []  # every testmesh.ini of the upload, parsed (describe_settings.py)
-        self.rules: FrozenSet[str] = frozenset()  # as in Request; set only for the folder that is described
-        self.author_rules: FrozenSet[str] = frozenset()
+        self.is_primary = False    # It is being described, and is no mere source of packages, as a local package is.
+        self.is_as_author = False  # as in Request; set only for the folder that is described
         self.demotes_tests_require = False  # see describe_tests_require.py
         # The answers of tox, uv and the build backend, and the questions to them that are still open, by key.
         self.answers: Dict[str, Dict[str, Any]] = {}
@@ -88,15 +88,16 @@ class Project:
         self.setup_py = read_setup_py(self)
 
     def enter(self, path: str) -> "Project":
-        """Returns another folder of the repository as a project, which shares this one's notes and rules."""
+        """Returns another folder of the repository as a project, which shares this one's notes and `is_primary`."""
         other = Project(os.path.join(self.root, path), is_url=self.is_url)
-        other.repository, other.notes, other.facts, other.rules = self.repository, self.notes, self.facts, self.rules
+        other.repository, other.notes, other.facts = self.repository, self.notes, self.facts
+        other.is_primary = self.is_primary
         return other
 
     @property
     def lineage(self) -> List[str]:
         """The prefixes of the folders whose workflows, services and variables apply."""
-        return self.ancestors + (self.above if "AS_DECLARED" in self.author_rules else [])
+        return self.ancestors + (self.above if self.is_as_author else [])
 
     def uv_lock(self) -> Optional[str]:
         """Returns the path of uv.lock. A workspace has one lock, above its members."""

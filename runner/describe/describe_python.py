@@ -47,11 +47,11 @@ def find_python(project: Project, request: Request, settings: Settings, declared
     version = requested_python(request, required) or python_of_tox(request, settings, required)
     if version or request.python:
         found = PythonChoice(version, None, False, False)
-    elif is_class or settings.python or required and "PINNED_PYTHON" not in request.rules:
+    elif is_class or settings.python:
         found = PythonChoice(choose_python(required, date.pythons), required, False, False)
     else:
         found = choose_by_project(project, request, required, date, ci)
-    if not found.version and found.requires and date.pythons and "NEWEST_PYTHON" in request.rules:
+    if not found.version and found.requires and date.pythons:
         newest = max(date.pythons, key=minor_of)
         if choose_python(found.requires, ["3.%d" % minor for minor in range(minor_of(newest) + 1, 100)]):
             return found._replace(version=newest, is_wish=False, is_unmet=True)
@@ -70,8 +70,7 @@ def python_of_tox(request: Request, settings: Settings, required: Optional[str])
     """Returns the version in the name of the selected tox environment, such as py312-django, if it is usable; else
     ""."""
     factor = re.search(r"(?:^|-)(?:py3\.?|3\.)(\d+)(?:$|-)", request.tox or settings.tox or "")
-    asks_tox = "PROJECT_TOOLS" in request.rules and not request.given
-    if not factor or request.python or not asks_tox or settings.names_requirements:
+    if not factor or request.python or request.given or settings.names_requirements:
         return ""
     return requested_python(request._replace(prefer_python="3." + factor[1]), required)
 
@@ -85,8 +84,8 @@ def choose_by_project(project: Project, request: Request, required: Optional[str
     allowed = [version for version in date.pythons if choose_python(ranges, [version])]
     if ranges and not allowed:
         return PythonChoice("", ranges, not required, False)
-    pin = read_pin(project) if "PINNED_PYTHON" in request.rules or not ranges else None
-    is_wish = not ranges or "PINNED_PYTHON" not in request.rules or request.versions[0] in allowed
+    pin = read_pin(project)
+    is_wish = not ranges or request.versions[0] in allowed
     if pin is not None and not choose_python(ranges, ["3.%d" % pin]):
         project.note("the pinned Python 3.%d is ignored, because the project requires %s" % (pin, ranges))
         pin = None
@@ -115,7 +114,7 @@ def choose_by_workflow(project: Project, request: Request, date: Date, allowed: 
                          "another" % (minor_of(named[0]), shown))
         return named, True
     oldest = min(minors or (ci.job.pythons if ci else ()), default=0)
-    if allowed and "NEWEST_PYTHON" in request.rules and oldest > max(map(minor_of, date.pythons)):
+    if allowed and oldest > max(map(minor_of, date.pythons)):
         project.note(OtherPython("the project's workflow tests no Python before 3.%d, which no node has; the newest "
                                  "suitable version is preferred" % oldest))
         return sorted(cap_pythons(request, date, allowed), key=minor_of, reverse=True), False
@@ -144,7 +143,7 @@ def read_pin(project: Project) -> Optional[int]:
 def may_need_newer(project: Project, request: Request, python: PythonChoice) -> bool:
     """Whether the project names no Python, and has a syntax error that a newer installed version might accept. The node
     then imports the test modules to find out, which is too slow to do for every project."""
-    return python.is_unnamed and "NEWER_PYTHON" in request.rules and \
+    return python.is_unnamed and \
         any(minor_of(release) > minor_of(python.version) for release in request.here) and has_syntax_error(project)
 
 

@@ -30,9 +30,9 @@ PYTEST_LEAST = "6.2.5"  # Older versions cannot rewrite the assertions of curren
 LEAST = {"pytest": PYTEST_LEAST, "py": "1.11"}
 # Minimum versions of pytest's dependencies, which a frozen list may pin too low for PYTEST_LEAST.
 PYTEST_NEEDS = {"pluggy": "0.12", "attrs": "19.2"}
-# The minimum versions under the newer rules of detection. With an older pluggy, an installer would go back to a pytest
-# that cannot start, even if no list names pytest.
-LEAST_OF_RECIPES = {**LEAST, "pluggy": PYTEST_NEEDS["pluggy"]}
+# The minimum versions in the tests' own environment. With an older pluggy, an installer would go back to a pytest that
+# cannot start, even if no list names pytest.
+LEAST_FOR_TESTS = {**LEAST, "pluggy": PYTEST_NEEDS["pluggy"]}
 # PyTorch publishes the packages of this index on the public index too, so those may be used instead.
 ALSO_PUBLIC = "https://download.pytorch.org/"
 ITEMS_MAX = 2000

@@ -3,7 +3,7 @@
 The arguments carry the options of the user's request and facts about the node. Besides the project's own requirements,
 they can call for extras, dependency groups and pytest-cov.
 """
-from typing import Dict, FrozenSet, List, NamedTuple, Optional, Sequence, Tuple
+from typing import Dict, List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_local import find_local_packages
 from describe_project import Project, normalise, table
@@ -36,28 +36,18 @@ class Request(NamedTuple):
     dated_pythons: List[str]  # the versions among which that date chooses; empty for all
     settings: str        # the path of a JSON file with the upload's parsed testmesh.ini files
     answers: str         # the path of a file with the answers that tox, uv and the backend have given so far
-    rules: FrozenSet[str]  # the names of the request's rules (node/doc/rules.tbl)
     is_mirror: bool      # Mirror mode: the caller's own environment is reproduced, and nothing is detected.
     directory: str       # with `is_mirror`: where pytest starts, relative to the top
-    is_as_author: bool   # The project is installed as its author would do it: built, and with all test groups.
+    # The project is installed as its author would do it: built, and with all test groups. Never with `given`.
+    is_as_author: bool
     is_url: bool         # with `is_as_author`: the project was sent as the URL of a repository
     folder: str          # with `given`: the instructor's files are placed below this folder
     tags: List[str]      # with `is_url`: the git tags of its commit
     packages: List[Row]  # further requirements
     has_arguments: bool  # with `is_as_author`: the request has arguments for pytest
-    absent_services: List[str]  # with the rule WHOLE_JOB: those that the evaluation cannot start,
+    absent_services: List[str]  # with `is_as_author`: those that the evaluation cannot start,
     variables: List[str]        # and the names of the request's variables and secrets
     lacks_setup: bool    # with `is_as_author`: the request has no set-up command, so a note may suggest one
-
-    @property
-    def author_rules(self) -> FrozenSet[str]:
-        """For the rules that apply only to a project that is installed as its author would do it."""
-        return self.rules if self.is_as_author and not self.given else frozenset()
-
-    @property
-    def has_real_runners(self) -> bool:
-        """False only if an instructor's tests get the earlier imitations of their graders."""
-        return not self.given or "REAL_RUNNERS" in self.rules
 
 
 def read_request(args: Sequence[str]) -> Request:
@@ -71,8 +61,8 @@ def read_request(args: Sequence[str]) -> Request:
                    "".join(values("tox")), values("path"), "--own-command" in args,
                    "".join(values("as-of")), values("dated-python"),
                    "".join(values("settings")), "".join(values("answers")),
-                   frozenset("".join(values("rules")).split(",")), "--mirror" in args, "".join(values("directory")),
-                   "--as-author" in args, "--url" in args, "".join(values("folder")),
+                   "--mirror" in args, "".join(values("directory")),
+                   "--as-author" in args and "--given" not in args, "--url" in args, "".join(values("folder")),
                    "".join(values("tags")).split(), parse_items(values("with")), "--has-arguments" in args,
                    values("absent-service"), "".join(values("variables")).split(), "--lacks-setup" in args)
 

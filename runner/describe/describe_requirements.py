@@ -85,7 +85,7 @@ def repair_lines(project: Project, text: str, name: str) -> Iterator[str]:
     """Yields the lines of the file `name` in a form that pip would accept, and notes each change."""
     is_form_noted = False
     for number, written in enumerate(text.translate(INVISIBLE_CHARACTERS).splitlines(), 1):
-        written = make_relative(written) if "STATED_SETUP" in project.rules else written
+        written = make_relative(written)
         line, change = make_portable(written)
         if line not in (written, "#") and not (change or is_form_noted) and is_requirement(line):
             change, is_form_noted = "pip would refuse lines of this form; this one is read as " + line, True
@@ -157,7 +157,7 @@ class ListBuilder:
         elif into_constraints:
             self.constraints += place_rows(self.project, rows, source, file, has_numbers)
         else:
-            rows = [row.relative or row for row in rows] if "STATED_SETUP" in self.project.rules else rows
+            rows = [row.relative or row for row in rows]
             self.rows += place_rows(self.project, rows, source, file, has_numbers)
 
     def put_list(self, rows: Sequence[Row], source: str, file: str = "") -> None:
@@ -195,7 +195,7 @@ class ListBuilder:
         for row in parse_lines(repair_lines(self.project, text, name)):
             target = row.is_include and self.resolve_include(name, row.value)
             is_missing = row.is_include and not target and is_given(self.project, name)
-            if is_missing and is_students_include(self.project, name, row):
+            if is_missing and is_students_include(name, row):
                 self.project.note("%s line %d: `%s` is left out, because the project has no such file" % (
                     title_of(self.project, name), row.place.number, row.text))
                 continue
@@ -235,8 +235,6 @@ class ListBuilder:
         bounds = [" ".join(line.split()) for line in strings(uv.get("constraint-dependencies"))]
         if bounds:
             self.put(parse_items(bounds), "[tool.uv] constraint-dependencies", into_constraints=True)
-        if uv.get("override-dependencies") and "PROJECT_TOOLS" not in self.project.rules:
-            self.project.note(ChangedRequirement("[tool.uv] override-dependencies is ignored"))
 
 
 # ---------------------------------------------------------------- package metadata
@@ -476,9 +474,8 @@ def from_pylock(project: Project, lines: ListBuilder) -> Found:
 def locate_given(project: Project, name: str) -> Tuple[str, str]:
     """Returns the path of the folder .testmesh, and the hash under which it knows the file `name`
     (runner/intake/given/reserved.h)."""
-    up, folder = (project.ancestors[-1], project.folder) if "INSTRUCTORS_LIST" in project.rules else ("", "")
-    path = os.fsencode(os.path.normpath(os.path.join(folder, name)))
-    return up + ".testmesh/", hashlib.blake2b(path, digest_size=32).hexdigest()
+    path = os.fsencode(os.path.normpath(os.path.join(project.folder, name)))
+    return project.ancestors[-1] + ".testmesh/", hashlib.blake2b(path, digest_size=32).hexdigest()
 
 
 def is_given(project: Project, name: str) -> bool:
@@ -505,16 +502,16 @@ def find_former_neighbour(project: Project, name: str, target: str) -> Optional[
     """Returns the instructor's file that its list `name` includes as `target`, if only one of the two was moved."""
     folder, base = os.path.split(name)
     is_moved, is_target_moved = (bool(MOVED_TO_TOP.fullmatch(path)) for path in (base, target))
-    if "INSTRUCTORS_LIST" not in project.rules or is_moved == is_target_moved or not is_given(project, name):
+    if is_moved == is_target_moved or not is_given(project, name):
         return None
     steps = ("", "tests", "test") if is_moved else ("", "..")
     return find_given_list(project, [os.path.normpath(os.path.join(folder, step, target.replace("\\", "/")))
                                      for step in steps])
 
 
-def is_students_include(project: Project, name: str, row: Row) -> bool:
+def is_students_include(name: str, row: Row) -> bool:
     """Whether the instructor's list `name` includes the student's, which a student without packages may lack."""
-    return "STUDENTS_PINS" in project.rules and row.option not in CONSTRAINT_OPTIONS and \
+    return row.option not in CONSTRAINT_OPTIONS and \
         os.path.normpath(os.path.join(os.path.dirname(name), row.value)) == BASE_FILES[0]
 
 

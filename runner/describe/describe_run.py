@@ -30,7 +30,7 @@ def django_settings(project: Project) -> Optional[str]:
     named = next(filter(None, (DJANGO_SETTINGS.search(project.read(path) or "") for path in list_sources(project)
                                if path.count("/") < 2 and path.rpartition("/")[2] == "manage.py")), None)
     if named is None:
-        return settings_of_tox_script(project) if "AS_IN_CI" in project.author_rules else None
+        return settings_of_tox_script(project) if project.is_as_author else None
     workflows = os.path.join(project.root, ".github", "workflows")
     commands = [".github/workflows/" + name for name in sorted(os.listdir(workflows))[:20]] \
         if os.path.isdir(workflows) else []

@@ -11,7 +11,7 @@ from describe import describe
 
 FILES = {"requirements.txt": "pytest==8.4.2\nnumpy>=1.26  # arrays\n", "calc.py": "import os\n",
          "tests/test_calc.py": "import calc\n\n\ndef test_calc():\n    assert calc\n"}
-ARGUMENTS = ("3.11", "--here=3.11.2", "--as-author", "--rules=RECIPES,PROJECT_TOOLS,PACKAGE_DATES,NEEDED_VARIABLES")
+ARGUMENTS = ("3.11", "--here=3.11.2", "--as-author")
 
 
 def describe_sample(parent: str) -> None:

@@ -18,7 +18,6 @@ from describe_workflow import Job, as_list, find_test_jobs, load_yaml, text_of
 COMPOSE_FOLDERS = ("", "tests", "test", "docker", ".devcontainer")
 COMPOSE = re.compile(r"(?i)(?!.*(prod|stag|deploy))((docker-)?compose([._-].*)?|local)\.ya?ml")
 COMPOSE_MAX = 8
-EXAMPLES = ("", ".example", ".sample", ".template", ".dist")  # the suffixes of .env files without STATED_SETUP
 REFERENCE = re.compile(r"\$\$|\$(\w+)|\$\{(\w+)(?::?-([^{}]*)|[^{}]*)\}")
 NAME = re.compile(r"(?!pg_|(public|none)$)[\w][\w.@-]{0,62}", re.A)  # a valid user or database name
 HOST = re.compile(r"\w[\w.-]{0,62}", re.A)
@@ -60,7 +59,7 @@ def find_services(project: Project, key: Optional[str], request: Request, packag
     is_class = request.given
     explicit = list(dict.fromkeys(request.services + ([] if is_class else ini_names)))[:NAMES_MAX]
     containers = [] if is_class or (key is not None and not explicit) else find_containers(project)
-    is_none = "RECIPES" in project.rules and key is not None and not ini_names
+    is_none = key is not None and not ini_names
     found = Services([], {}, [server for server in SERVERS if is_none and server.name not in explicit])
     for server in SERVERS:
         matching = [container for container in containers if server_of(container.image) is server]
@@ -213,7 +212,5 @@ def read_container(project: Project, file: str, name: str, service: Dict[str, An
 
 def read_variables(project: Project, path: str) -> Dict[str, str]:
     """Returns the variables of a file such as .env or, if it is missing, of its examples such as .env.example."""
-    if "STATED_SETUP" not in project.rules:
-        return read_dotenv(project, next(filter(project.exists, (path + ending for ending in EXAMPLES)), path))
     paths = list_examples(project, path)[:EXAMPLES_MAX] or [path]
     return {name: value for each in reversed(paths) for name, value in read_dotenv(project, each).items()}

@@ -26,7 +26,6 @@ class Row(NamedTuple):
     line: int
     text: str
     mistake: Optional[str]  # why the value is invalid
-    rule: Optional[str]  # that an evaluation needs for this value
     is_for_project: bool  # The key is known, and is not only for an instructor's tests.
 
 
@@ -40,7 +39,7 @@ class Settings(NamedTuple):
     services: Optional[str]  # as written; None without the key
     texts: Dict[str, str]  # the valid values of [testmesh], as written
     env: Dict[str, str]
-    tox: Optional[str]  # This and the next two are None without their key, and in an evaluation without their rule.
+    tox: Optional[str]  # This and the next two are None without their key.
     setup: Optional[str]
     as_of: Optional[str]  # "2020-08-07" or "none"
 
@@ -78,8 +77,8 @@ def nearest_files(project: Project) -> List[Dict[str, Any]]:
 
 def read_section(rows: Sequence[Sequence[Any]], section: str) -> Dict[str, Row]:
     """Returns the last row of each key in a section. Keys are converted to lower case, except in [env]."""
-    return {row.key if section == "env" else row.key.lower(): row
-            for row in map(Row._make, rows) if row.section == section}
+    parsed = (Row._make([*row[:6], row[-1]]) for row in rows)  # A cached row may have an unused column.
+    return {row.key if section == "env" else row.key.lower(): row for row in parsed if row.section == section}
 
 
 def note_replaced(project: Project, own: Dict[str, Any], given: Dict[str, Any]) -> None:
@@ -145,9 +144,6 @@ def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, Row],
     for section, rows in valid.items():
         for key, row in read_section(file["rows"], section).items():
             why = check_value(row) if row.is_for_project else None  # The parser has a note on the others.
-            if row.rule and row.rule not in project.rules:
-                why = "%s has no effect, because this evaluation follows the rules of an earlier release" % (
-                    "outside of pytest --mesh, dist = no" if key == "dist" else key)
             if why:
                 notes.append("line %d: %s" % (row.line, why))
             else:

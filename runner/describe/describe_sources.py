@@ -34,7 +34,7 @@ def uv_settings(project: Project) -> Dict[str, Any]:
     up = find_workspace(project)
     inherited = uv_settings(project.enter(up)) if up else {}
     own = table(project.pyproject, "tool", "uv")
-    file = table(project.toml("uv.toml")) if "PACKAGE_ORIGINS" in project.rules else {}
+    file = table(project.toml("uv.toml")) if project.is_primary else {}
     sources = {name: dict(source, path=up + str(source["path"])) if "path" in table(source) else source
                for name, source in table(inherited, "sources").items()}
     return {**inherited, **own, **file, "sources": {**sources, **table(own, "sources")},

@@ -51,8 +51,8 @@ def convert_table(project: Project, found: Dict[str, Any], optional: bool = Fals
 
 
 def label_extra(project: Project, name: str) -> str:
-    """Names an extra as a source of packages. Without the rule, a plan identifies its list by the earlier words."""
-    return ('optional dependencies "%s"' if "LIST_KINDS" in project.rules else "extra %s") % name
+    """Names an extra as a source of packages."""
+    return ('optional dependencies "%s"' if project.is_primary else "extra %s") % name
 
 
 @read_once

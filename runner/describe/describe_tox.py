@@ -71,7 +71,7 @@ def find_tox(project: Project, settings: Settings, request: Request) -> Tuple[Op
     """Returns the environment or None, and an error message if the request names one that cannot be used. Both are None
     while tox's answer is pending."""
     name = request.tox or settings.tox or ""
-    if "PROJECT_TOOLS" not in request.rules or request.given or name.lower() == "none":
+    if request.given or name.lower() == "none":
         return None, None
     file = find_file(project)
     if file and not settings.names_requirements:
@@ -101,8 +101,7 @@ def choose_environment(project: Project, file: str, answer: Dict[str, Any], is_n
         raise ValueError("tox failed, so none of its commands ran: %s" % answer["error"])
     refused = []
     environments = list(map(table, bounded_list(answer.get("environments"))))
-    prefers_python = "TOX_BY_PYTHON" in request.author_rules
-    for values in sorted(environments, key=lambda values: prefers_python and not is_named_for_python(values)):
+    for values in sorted(environments, key=lambda values: request.is_as_author and not is_named_for_python(values)):
         name = get_name(values)
         try:
             run = check_environment(project, values, is_named, request)
@@ -116,7 +115,7 @@ def choose_environment(project: Project, file: str, answer: Dict[str, Any], is_n
             if may_fail_too(command)]
         if left_out:
             project.note("left out of the tox environment %s: %s" % (name, "; ".join(left_out)))
-        if prefers_python:
+        if request.is_as_author:
             note_untested(project, values, environments)
         return Tox(file, name, values, run)
     values, why = max(refused, key=lambda one: rank_refused(one[0]), default=({}, "it has no environment"))

@@ -1,8 +1,8 @@
 """Guesses values for the environment variables that a project's tests cannot do without, for describe.py.
 
 Developers copy .env.example before they run the tests, and CI sets variables in its workflow. A value is taken from
-these sources only if the code reads the variable without a default, and a note names each one. Under the rule
-NEEDED_VARIABLES, a variable that only switches to another branch is not taken.
+these sources only if the code reads the variable without a default, and a note names each one. A variable that only
+switches to another branch is not taken.
 """
 import os
 import re
@@ -69,7 +69,7 @@ def guess_values(project: Project, sources: List[Source], known: Set[str], is_gi
     # A variable that an `if` tests is taken only if CI sets it. An example's value would turn on a part of the
     # deployment, such as another database.
     needed |= tested & from_jobs
-    branches = find_switches(code, needed) if "NEEDED_VARIABLES" in project.rules else set()
+    branches = find_switches(code, needed)
     needed -= branches
     if is_given:
         note_names(project, needed, "{names} not guessed; only the [env] of the instructor's tests applies")
@@ -101,7 +101,7 @@ def server_variables(values: Dict[str, str], servers: Sequence[Server]) -> Set[s
 
 @read_once
 def read_code(project: Project) -> Code:
-    return Code(python_texts(project), "\n".join(python_texts(project, "conftest.py")), "STATED_SETUP" in project.rules)
+    return Code(python_texts(project), "\n".join(python_texts(project, "conftest.py")))
 
 
 def python_texts(project: Project, end: str = ".py") -> List[str]:
@@ -197,7 +197,7 @@ def note_names(project: Project, names: Iterable[str], text: str) -> None:
 
 # ---------------------------------------------------------------- with an instructor's tests
 
-# A class's marks must not change with a new release, so these rules stay as they are.
+# A change to these patterns can change the marks of a class.
 CLASS_EXAMPLES = (".env.example", ".env.sample", ".env.template", ".env.dist", "env.example", "example.env")
 CLASS_ROW = r"(?m)^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=[ \t]*(\"[^\"\n]*\"|'[^'\n]*'|[^\n]*?)[ \t\r]*$"
 # config("KEY"), env.int("KEY"), os.environ["KEY"]: without a default, and only read

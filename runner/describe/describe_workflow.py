@@ -3,14 +3,13 @@ describe_* modules take environment variables and services from those jobs.
 
 PyYAML is imported only when there is a file to read, because that takes longer than describing a small project."""
 import contextlib
-import functools
 import os
 import re
 from itertools import takewhile
-from typing import Any, Dict, FrozenSet, Iterator, List, NamedTuple, Optional, Sequence, Tuple
+from typing import Any, Dict, Iterator, List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_command import split_script
-from describe_project import INPUT_ERRORS, Project, strings, table
+from describe_project import INPUT_ERRORS, Project, read_once, strings, table
 
 YAML_MAX = 128 << 10  # characters
 NODES_MAX = 50000  # with aliases expanded
@@ -87,8 +86,8 @@ def load_yaml(project: Project, name: str) -> Dict[str, Any]:
     try:
         if len(text) > YAML_MAX:
             raise ValueError("it is larger than %d KiB" % (YAML_MAX >> 10))
-        if "STATED_SETUP" in project.rules:  # YAML allows tabs between words, but PyYAML does not.
-            text = re.sub(r"(?m)\S.*", lambda words: words[0].replace("\t", " "), text)
+        # YAML allows tabs between words, but PyYAML does not.
+        text = re.sub(r"(?m)\S.*", lambda words: words[0].replace("\t", " "), text)
         node = next(yaml.compose_all(text, Loader=yaml.BaseLoader), None)
         return table(convert_node(node, 0, [NODES_MAX])) if node else {}
     except yaml.MarkedYAMLError as error:
@@ -124,20 +123,19 @@ def as_list(value: object) -> List[Any]:
     return value if isinstance(value, list) else [value] if value else []
 
 
-@functools.lru_cache(maxsize=3)
-def find_test_jobs(project: Project, sign: str = "env|variables|services") -> List[Job]:
+@read_once
+def find_test_jobs(project: Project) -> List[Job]:
     """The jobs of GitHub Actions and GitLab CI that run tests. Jobs that call pytest, unittest or Django's runner
-    come before jobs that call tox, make or a script; otherwise the order is that of the files. Only files that
-    have the pattern `sign` are parsed."""
+    come before jobs that call tox, make or a script; otherwise the order is that of the files.
+
+    The commands of a job set variables only for a project that is installed as its author would do it."""
     found: List[Ranked] = []
-    rules = project.author_rules
-    if "STATED_SETUP" in rules and sign != "":
-        return find_test_jobs(project, "")  # Any command may set a variable.
     for name in workflow_files(project):
         text = project.read(name) or ""
-        if re.search(sign, text) and rank_script(text, rules):
-            loaded = load_yaml(project, name)
-            found += github_jobs(name, loaded, rules) if WORKFLOWS in name else gitlab_jobs(name, loaded, rules)
+        if (project.is_as_author or re.search("env|variables|services", text)) and \
+                rank_script(text, project.is_as_author):
+            read_jobs = github_jobs if WORKFLOWS in name else gitlab_jobs
+            found += read_jobs(name, load_yaml(project, name), project.is_as_author)
     return [one.job for one in sorted(found, key=lambda one: -one.rank) if one.rank]
 
 
@@ -156,10 +154,10 @@ class Ranked(NamedTuple):
     job: Job
 
 
-def rank_script(script: str, rules: FrozenSet[str]) -> int:
+def rank_script(script: str, knows_nose: bool = True) -> int:
     """Returns 2 for a script that runs Python tests, 1 for a script that probably does, and otherwise 0."""
     commands = [command for command in re.split(r"\n|&&|;", script.replace("\\\n", " ")) if not NO_RUN.match(command)]
-    if any(map(RUNS_PYTHON_TESTS.search, commands)) or "WHOLE_JOB" in rules and any(map(RUNS_NOSE.search, commands)):
+    if any(map(RUNS_PYTHON_TESTS.search, commands)) or knows_nose and any(map(RUNS_NOSE.search, commands)):
         return 2
     return 1 if any(map(RUNS_TESTS.search, commands)) else 0
 
@@ -201,8 +199,7 @@ def list_handed_on(steps: Sequence[Step]) -> List[str]:
             if words[0] == "echo" and words[-1] == "GITHUB_ENV" and not is_conditional]
 
 
-def run_assignments(step: Step, env: Dict[str, str], handed_on: List[str],
-                    rules: FrozenSet[str]) -> Tuple[Dict[str, str], List[str]]:
+def run_assignments(step: Step, env: Dict[str, str], handed_on: List[str]) -> Tuple[Dict[str, str], List[str]]:
     """Returns the variables that the step's test command gets after the assignments `handed_on`, `export NAME=value`
     and `NAME=value pytest`, and the folders of its PYTHONPATH. A value that cannot be computed contains "${{", and
     replaces no other."""
@@ -214,12 +211,12 @@ def run_assignments(step: Step, env: Dict[str, str], handed_on: List[str],
         is_from_top = path.startswith(WORKSPACE)
         return os.path.normpath("./" + path[len(WORKSPACE):] if is_from_top else os.path.join(folder, path))
 
-    env, folder, rank = dict(env), ".", rank_script(step.script, rules)
+    env, folder, rank = dict(env), ".", rank_script(step.script)
     folder = in_checkout(expand(unify(step.folder)))
     env["PYTHONPATH"] = expand(unify(env.pop("PYTHONPATH", "").replace("${{ env.PYTHONPATH }}", "")))
     exports = [(["export", each], False) for each in handed_on]
     for words, is_conditional in [*exports, *split_script(unify(step.script))]:
-        is_test = rank_script(" ".join(takewhile(lambda word: word != "export", words)), rules) == rank
+        is_test = rank_script(" ".join(takewhile(lambda word: word != "export", words))) == rank
         if is_test or words[0] == "export" and not is_conditional:
             for word in takewhile(re.compile(r"\w+=").match, words[words[0] in ("export", "env"):]):
                 name, value = word.partition("=")[0], expand(word.partition("=")[2])[:VALUE_MAX + 1]
@@ -231,12 +228,13 @@ def run_assignments(step: Step, env: Dict[str, str], handed_on: List[str],
 
 
 def read_variables(levels: Sequence[object], step: Step, before: Sequence[Step],
-                   rules: FrozenSet[str]) -> Tuple[Dict[str, str], List[str]]:
+                   reads_commands: bool) -> Tuple[Dict[str, str], List[str]]:
     """Like run_assignments(). `levels` are the `env` mappings around the step, and last its own."""
     env = {key: value for level in levels for key, value in table(level).items() if isinstance(value, str)}
-    handed_on = [each for each in list_handed_on(before if "WHOLE_JOB" in rules else ())
-                 if each.partition("=")[0] not in table(levels[-1])]
-    return run_assignments(step, env, handed_on, rules) if "STATED_SETUP" in rules else (env, [])
+    if not reads_commands:
+        return env, []
+    handed_on = [each for each in list_handed_on(before) if each.partition("=")[0] not in table(levels[-1])]
+    return run_assignments(step, env, handed_on)
 
 
 def is_side_job(workflow: Dict[str, Any], job: Dict[str, Any]) -> bool:
@@ -245,8 +243,8 @@ def is_side_job(workflow: Dict[str, Any], job: Dict[str, Any]) -> bool:
         bool(events) and set(events).isdisjoint(ON_CHANGES)
 
 
-def github_jobs(file: str, workflow: Dict[str, Any], rules: FrozenSet[str]) -> Iterator[Ranked]:
-    workflow = expand_variables(workflow, {}) if "STATED_SETUP" in rules else workflow
+def github_jobs(file: str, workflow: Dict[str, Any], is_as_author: bool) -> Iterator[Ranked]:
+    workflow = expand_variables(workflow, {}) if is_as_author else workflow
     for name, job in table(workflow, "jobs").items():
         job = table(job)
         written = list(map(table, as_list(job.get("steps")))) or [{}]
@@ -255,11 +253,11 @@ def github_jobs(file: str, workflow: Dict[str, Any], rules: FrozenSet[str]) -> I
         folder = text_of({**table(workflow, "defaults", "run"), **table(job, "defaults", "run")}, "working-directory")
         steps = [Step(text_of(each, "run"), text_of(each, "working-directory") or folder, text_of(each, "if"))
                  for each in written]
-        ranks = [rank_script(step.script, rules) for step in steps]
+        ranks = [rank_script(step.script, is_as_author) for step in steps]
         rank = max(ranks)
         tests = [at for at in range(len(steps)) if ranks[at] == rank][:TEST_STEPS_MAX if rank else 1]
         around = workflow.get("env"), table(job, "container", "env"), job.get("env")
-        (env, paths), *others = (read_variables([*around, written[at].get("env")], steps[at], steps[:at], rules)
+        (env, paths), *others = (read_variables([*around, written[at].get("env")], steps[at], steps[:at], is_as_author)
                                  for at in tests)
         unknown = [key for key, value in env.items()
                    if "${{" in value or any(other.get(key) != value for other, _ in others)]
@@ -267,31 +265,29 @@ def github_jobs(file: str, workflow: Dict[str, Any], rules: FrozenSet[str]) -> I
         secrets += [key for step in steps[:tests[0] + 1] for key in SETS_SECRET.findall(step.script) if key in unknown]
         yield Ranked(rank, Job(
             file, name, literal_values(env, computed="${{"), services, steps, steps[tests[0]].script,
-            steps[tests[0]].folder, list_pythons(workflow, job, rules), job.get("continue-on-error") == "true", paths,
+            steps[tests[0]].folder, list_pythons(workflow, job), job.get("continue-on-error") == "true", paths,
             secrets, unknown, is_side_job(workflow, job)))
 
 
-def list_pythons(workflow: Dict[str, Any], job: Dict[str, Any], rules: FrozenSet[str]) -> List[str]:
+def list_pythons(workflow: Dict[str, Any], job: Dict[str, Any]) -> List[str]:
     """Returns the versions that the job gives to uv, or else sets up, or else has in its container. They may come from
     its matrix or its variables. Of several lines, setup-python makes the last one the default."""
     def resolve(text: str) -> List[str]:
-        text = "".join(strings(text)[-1:]) if "STATED_SETUP" in rules and not re.search(r"\{\{[^}]*\n", text) else text
+        text = text if re.search(r"\{\{[^}]*\n", text) else "".join(strings(text)[-1:])
         key = re.search(r"\b(?:matrix|env)\.([\w-]+)", text)
         return [each for source in sources for each in strings(source.get(key[1]))] if key else text.split()
 
     matrix, steps = table(job, "strategy", "matrix"), list(map(table, as_list(job.get("steps"))))
     sources = [matrix, *map(table, as_list(matrix.get("include"))), table(job, "env"), table(workflow, "env")]
     set_up = [each for step in steps for each in resolve(text_of(table(step, "with"), "python-version"))]
-    if "WHOLE_JOB" not in rules:
-        return set_up
     lines = [line for step in steps for line in text_of(step, "run").splitlines()
-             if UV_SETUP.search(line) or rank_script(line, rules)]
+             if UV_SETUP.search(line) or rank_script(line)]
     of_uv = [each for line in lines for text in UV_PYTHON.findall(line) for each in resolve(text)]
     image = PYTHON_IMAGE.fullmatch(text_of(job.get("container"), "image"))
     return [each for each in of_uv if each.startswith("3.")] or set_up or resolve(image[1] if image else "")
 
 
-def gitlab_jobs(file: str, pipeline: Dict[str, Any], rules: FrozenSet[str]) -> Iterator[Ranked]:
+def gitlab_jobs(file: str, pipeline: Dict[str, Any], is_as_author: bool) -> Iterator[Ranked]:
     for name in pipeline:
         if name.startswith("."):
             continue
@@ -301,7 +297,8 @@ def gitlab_jobs(file: str, pipeline: Dict[str, Any], rules: FrozenSet[str]) -> I
                      for level in levels]
         services = list(filter(None, (gitlab_service(service, variables) for service in as_list(job.get("services")))))
         script = "\n".join(line for part in as_list(job.get("script")) for line in strings(part))
-        yield Ranked(rank_script(script, rules), Job(file, name, literal_values(*variables, computed="$"), services))
+        yield Ranked(rank_script(script, is_as_author),
+                     Job(file, name, literal_values(*variables, computed="$"), services))
 
 
 def inheritance_chain(pipeline: Dict[str, Any], name: str) -> List[Dict[str, Any]]:

@@ -179,9 +179,9 @@ def test_setup_py_is_read_and_never_run(project, tmp_path):
     assert not trace.exists()
 
 
-def test_setup_py_that_computes_says_so(project):
+def test_the_backend_is_asked_if_setup_py_computes(project):
     got = project({"setup.py": "from setuptools import setup\nsetup(install_requires=open('r').readlines())\n"})
-    assert any("install_requires" in note for note in got["notes"])
+    assert [question["tool"] for question in got["questions"]] == ["backend"]
 
 
 def test_tox_names_what_tests_need(project):

@@ -3,7 +3,6 @@ from __future__ import annotations
 
 import importlib
 import json
-import re
 import subprocess
 import sys
 import tarfile
@@ -15,16 +14,6 @@ from node import PROGRAM
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "runner" / "describe"))
-
-RULES = re.findall(r"^RULE\((\w+), +(\w+),", (ROOT / "node/doc/rules.tbl").read_text(), re.M)
-# In tests, each word stands for the rules that a release added.
-RELEASES = {"--recipes": "V0_2B", "--fitting": "V0_4", "--origins": "V0_5", "--declared": "V0_6",
-            "--newest": "V0_7", "--whole": "V0_8"}
-
-
-def name_rules(args: Sequence[str]) -> list[str]:
-    names = [name for name, release in RULES if release in map(RELEASES.get, args)]
-    return [*(word for word in args if word not in RELEASES), "--rules=" + ",".join(["REAL_RUNNERS", *names])]
 
 
 def helper(*words: str | Path) -> Any:
@@ -47,4 +36,4 @@ def describe(root: str, args: Sequence[str] = (), is_given: bool = False) -> dic
     with tempfile.TemporaryDirectory() as scratch:
         if any(Path(root).rglob("testmesh.ini")):
             args = [*args, "--settings=%s" % parse_settings(root, Path(scratch), is_given)]
-        return dict(importlib.import_module("describe").describe(root, name_rules(args)))
+        return dict(importlib.import_module("describe").describe(root, args))

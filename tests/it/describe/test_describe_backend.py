@@ -25,7 +25,7 @@ def build_wheel(folder, settings, metadata):
 """
 
 
-def read(root: Path, files: dict[str, str], answer: Any = None, args: str = "--recipes") -> dict[str, Any]:
+def read(root: Path, files: dict[str, str], answer: Any = None, args: str = "") -> dict[str, Any]:
     for name, text in files.items():
         (root / name).parent.mkdir(exist_ok=True)
         (root / name).write_text(text)
@@ -57,9 +57,8 @@ def test_only_computed_parts_are_asked_for(tmp_path: Path, files: dict[str, str]
     assert [question["purpose"] for question in asked] == (["the project's " + purpose] if purpose else [])
 
 
-@pytest.mark.parametrize("args", ["", "--recipes --given"])
-def test_earlier_rules_and_given_tests_ask_nothing(tmp_path: Path, args: str) -> None:
-    found = read(tmp_path, COMPUTING, args=args)
+def test_given_tests_ask_nothing(tmp_path: Path) -> None:
+    found = read(tmp_path, COMPUTING, args="--given")
     assert not found["asked"] and "computes install_requires" in found["notes"][0]
 
 
@@ -69,7 +68,7 @@ def test_the_answer_passes_through_the_rules_for_lists(tmp_path: Path) -> None:
              "pyyaml; extra == 'all' or extra == 'yaml'", "ujson; extra == 'Very_Fast'"]
     files = {"METADATA": HEAD + "".join(f"Requires-Dist: {line}\n" for line in lines),
              "entry_points.txt": "[console_scripts]\nShop = shop:main\n"}
-    found = read(tmp_path, COMPUTING, {"files": files}, "--recipes --extra=very-fast")
+    found = read(tmp_path, COMPUTING, {"files": files}, "--extra=very-fast")
     assert found["requirements"]["text"].splitlines() == [
         'mock ; python_version < "3.9" or os_name == "nt"', "pyyaml", "six>=1", "ujson"]
     assert [row["kind"] for row in found["requirements"]["rows"]] == ["url", "wrong"]

@@ -10,8 +10,7 @@ from plugin_runs import write
 
 pytestmark = pytest.mark.harmless
 
-FLAGS = "3.11 3.13 3.12 3.9 --recipes --as-author --fitting"
-DECLARED = FLAGS + " --origins --declared"
+FLAGS = "3.11 3.13 3.12 3.9 --as-author"
 TEST = "import six\ndef test_it(mocker): pass\n"
 FILES = {"tests/test_a.py": TEST, "lab/test_b.py": TEST,
          "pyproject.toml": '[project]\nname = "shop"\nversion = "1"\ndependencies = ["six"]\n'
@@ -28,33 +27,35 @@ def longest(found: dict[str, Any]) -> list[str]:
     return str((found["grouped"] or found["full"] or found["requirements"])["text"]).split()
 
 
-@pytest.mark.parametrize("flags, added", [(FLAGS, ["pytest-mock>=3"]), (FLAGS.replace("--fitting", ""), []),
+@pytest.mark.parametrize("flags, added", [(FLAGS, ["pytest-mock>=3"]), (FLAGS.replace("--as-author", ""), []),
                                           (FLAGS.replace("--as-author", "--given"), [])])
 def test_needed_packages_are_added(tmp_path: Path, flags: str, added: list[str]) -> None:
     install = "run: python -m pip install -U pip flake8 'pytest-mock>=3' six==1.0 -r other.txt . ${{ matrix.django }}"
-    assert longest(with_job(tmp_path, install, "run: pytest", flags=flags)) == ["pytest", *added, "six"]
+    found = with_job(tmp_path, install, "run: pytest", flags=flags)
+    assert (found["of_job"]["text"].split() if found["of_job"] else longest(found)) == ["pytest", *added, "six"]
 
 
-@pytest.mark.parametrize("version, job, wanted", [
-    ("'3.12'", "", "3.12"), ("'3.10'", "", "3.11"), ("3.x", "", "3.11"), ("'3.20'", "", "3.11"),
-    ("${{ matrix.py }}", "    strategy: {matrix: {py: ['3.13', '3.12']}}\n", "3.12"),
-    ("${{ matrix.py }}", "    strategy: {matrix: {py: ['3.13'], include: [{py: 3.9}]}}\n", "3.11")])
-def test_the_oldest_python_is_preferred_if_all_are_newer(tmp_path: Path, version: str, job: str, wanted: str) -> None:
-    found = with_job(tmp_path, f"with:\n          python-version: {version}", "run: pytest", job=job)
-    assert found["python"] == wanted and len(found["other_pythons"]) == 3
+@pytest.mark.parametrize("versions, wanted", [
+    ("'3.12'", "3.12"), ("'3.10'", "3.11"), ("'3.13', '3.12'", "3.12"), ("'3.13', '3.9'", "3.11")])
+def test_the_oldest_python_is_preferred_if_all_are_newer(tmp_path: Path, versions: str, wanted: str) -> None:
+    """With "3.x" among them, the job does not declare its versions."""
+    found = with_job(tmp_path, "with: {python-version: '${{ matrix.py }}'}", "run: pytest",
+                     job="    strategy: {matrix: {py: [%s], include: [{py: 3.x}]}}\n" % versions)
+    assert found["python"] == wanted and not found["is_python_declared"]
     assert ("--python" in str(found["notes"])) == (wanted != "3.11")
 
 
 @pytest.mark.parametrize("steps, options", [
     (["run: pytest tests --cov shop -q"], "--path tests"),
-    (["run: pip install -e '.[test,fast]'", "run: coverage run -m pytest"], "--extra fast"),
-    (["run: uv sync --all-extras", "run: uv run pytest"], "--extra fast"),
+    (["run: pip install -e '.[test,fast]'", "run: coverage run -m pytest"], None),
+    (["run: uv sync --all-extras", "run: uv run pytest"], None),
     (["run: cd lab && python -m pytest"], "--path lab"),
     (["{run: pytest test_a.py, working-directory: tests}"], "--path tests/test_a.py"),
     (["run: pip install .[test]", "run: pytest -v tests lab/ --junitxml out.xml"], None), (["run: pytest ."], None)])
 def test_the_command_is_quoted_and_not_followed(tmp_path: Path, steps: list[str], options: str | None) -> None:
     found = with_job(tmp_path, *steps)
-    assert found["candidates"] == ["lab/test_b.py", "tests/test_a.py"] and "ujson" not in longest(found)
+    assert found["candidates"] == ["lab/test_b.py", "tests/test_a.py"]
+    assert ("ujson" in str(found["extended"])) == any("fast" in step or "--all-extras" in step for step in steps)
     assert [note.partition("the closest options are ")[2] for note in found["notes"]] == ([options] if options else [])
 
 
@@ -78,10 +79,10 @@ def test_tests_require_is_for_developers_if_another_list_has_pytest(tmp_path: Pa
     ("pytest -s --cov-config .coveragerc --strict-markers --timeout 9 -n auto > log 2>&1", None)])
 def test_options_that_are_not_in_effect_are_a_caveat(tmp_path: Path, command: str, quoted: str | None) -> None:
     write(tmp_path, {"pytest.ini": "[pytest]\naddopts = --strict-markers\n  --timeout=9\nasyncio_mode = auto\n"})
-    found = with_job(tmp_path, "run: " + command, flags=DECLARED)
+    found = with_job(tmp_path, "run: " + command)
     assert [(code, note.split("`")[1]) for code, note in zip(found["note_codes"], found["notes"])] == (
         [("other-options", quoted)] if quoted else [])
-    assert not with_job(tmp_path, "run: " + command, flags=DECLARED + " --has-arguments")["notes"]
+    assert not with_job(tmp_path, "run: " + command, flags=FLAGS + " --has-arguments")["notes"]
 
 
 @pytest.mark.parametrize("versions, more, wanted, has_caveat", [
@@ -93,7 +94,7 @@ def test_options_that_are_not_in_effect_are_a_caveat(tmp_path: Path, command: st
 def test_the_job_names_the_candidates_and_a_date_caps_them(tmp_path: Path, versions: str, more: str, wanted: str,
                                                            has_caveat: bool) -> None:
     found = with_job(tmp_path, "with: {python-version: '${{ matrix.py }}'}", "run: python -m unittest",
-                     job="    strategy: {matrix: {py: [%s]}}\n" % versions, flags=DECLARED + " " + more)
+                     job="    strategy: {matrix: {py: [%s]}}\n" % versions, flags=FLAGS + " " + more)
     assert [found["python"], *found["other_pythons"]] == wanted.split()
     assert ("other-python" in found["note_codes"]) == has_caveat
 
@@ -117,7 +118,7 @@ def test_the_job_only_adds_packages(tmp_path: Path, script: str, added: str) -> 
     with_job(tmp_path, "run: " + script)
     write(tmp_path, {"ci/all.txt": "six==1.0\nsphinx\npytest-mock \\\n  --hash=sha256:" + "0" * 64,
                      "pyproject.toml": FILES["pyproject.toml"] + '[dependency-groups]\nci = ["faker", "ruff"]\n'})
-    found = describe(str(tmp_path), DECLARED.split())
+    found = describe(str(tmp_path), FLAGS.split())
     added_by_job = found["of_job"] or found["extended"]
     lines = added_by_job["text"].split() if added_by_job else longest(found)
     assert sorted(lines) == sorted(["pytest", "six", *added.split()])
@@ -128,13 +129,13 @@ def test_the_index_of_a_lock_is_found_in_any_quotes(tmp_path: Path, key: str) ->
     url = "https://packages.invalid/simple"
     write(tmp_path, {**FILES, "uv.lock": 'version = 1\n[[package]]\nname = "six"\nversion = "1.0"\n'
                                          "source = { %s }\n" % (key % url)})
-    assert [row["value"] for row in describe(str(tmp_path), DECLARED.split())["requirements"]["rows"]] == [url]
+    assert [row["value"] for row in describe(str(tmp_path), FLAGS.split())["requirements"]["rows"]] == [url]
 
 
 def test_no_note_denies_an_installed_list(tmp_path: Path) -> None:
     write(tmp_path, {f"{part}/{path}": text for part in ("client", "server")
                      for path, text in {"requirements.txt": "six\n", "test_a.py": TEST}.items()})
-    found = describe(str(tmp_path), DECLARED.split())
+    found = describe(str(tmp_path), FLAGS.split())
     assert longest(found) == ["six"] and "not installed" not in str(found["notes"])
 
 
@@ -144,11 +145,11 @@ def test_no_note_denies_an_installed_list(tmp_path: Path) -> None:
     ("3.9", "steps: [{with: {python-version: 3.11}}, {run: make test}]", "3.11")])
 def test_a_side_job_does_not_choose_the_python(tmp_path: Path, main: str, side: str, wanted: str) -> None:
     write(tmp_path, {".github/workflows/a.yml": "jobs: {side: {%s}}" % side})
-    assert with_job(tmp_path, "with: {python-version: %s}" % main, "run: pytest", flags=DECLARED)["python"] == wanted
+    assert with_job(tmp_path, "with: {python-version: %s}" % main, "run: pytest")["python"] == wanted
 
 
 def test_the_extras_do_not_depend_on_the_lists_of_the_job(tmp_path: Path) -> None:
     write(tmp_path, {"a.txt": "faker\n", "b.txt": "mock\n"})
     found = with_job(tmp_path, "run: pip install .[fast] -r a.txt",
-                     "{if: runner.os == 'Windows', run: pip install -r b.txt}", "run: pytest", flags=DECLARED)
+                     "{if: runner.os == 'Windows', run: pip install -r b.txt}", "run: pytest")
     assert found["extended"]["text"] == "pytest\nsix\nujson\n" == found["of_job"]["text"][len("faker\n"):]

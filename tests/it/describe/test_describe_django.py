@@ -12,12 +12,12 @@ from plugin_runs import write
 
 pytestmark = pytest.mark.harmless
 
-FLAGS = "3.11 --recipes --as-author --fitting --origins --declared --newest --whole"
+FLAGS = "3.11 --as-author"
 INI = "[pytest]\nDJANGO_SETTINGS_MODULE = kiosk.settings\n"
 FILES = {"pytest.ini": INI, "requirements.txt": "Django\n", "web/kiosk/settings.py": "",
          "web/test_a.py": "def test_it(): pass\n",
          "web/manage.py": 'os.environ.setdefault("DJANGO_SETTINGS_MODULE", "kiosk.settings")\n'}
-OTHER_MODES = [FLAGS.replace("--whole", ""), FLAGS + " --given", FLAGS.replace("--as-author", "")]
+OTHER_MODES = [FLAGS + " --given", FLAGS.replace("--as-author", "")]
 
 
 @pytest.mark.parametrize("more, flags, paths", [

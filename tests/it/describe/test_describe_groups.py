@@ -16,7 +16,7 @@ BUILD = '[build-system]\nrequires = ["setuptools"]\n'
 def read(root: Path, tables: str, *args: str, files: dict[str, str] | None = None) -> Any:
     for name, text in {"pyproject.toml": NAME + tables, **(files or {})}.items():
         (root / name).write_text(text)
-    return describe_with_answers(str(root), ["3.11", "--recipes", *args], {"tox": {"error": "no"}})
+    return describe_with_answers(str(root), ["3.11", *args], {"tox": {"error": "no"}})
 
 
 @pytest.mark.parametrize("tables, packages", [
@@ -87,6 +87,6 @@ def test_the_environment_of_hatch(tmp_path: Path, has_own_file: bool) -> None:
 def test_the_script_of_tox_names_the_settings_of_django(tmp_path: Path) -> None:
     files = {"tox.ini": "[testenv]\ncommands = python {toxinidir}/runtests.py\n", "for_tests.py": "",
              "runtests.py": "os.environ['DJANGO_SETTINGS_MODULE'] = 'for_tests'\n"}
-    found = read(tmp_path, "", "--as-author", "--origins", files=files)
+    found = read(tmp_path, "", "--as-author", files=files)
     assert found["run"]["env"] == {"DJANGO_SETTINGS_MODULE": "for_tests"} and "pytest-django" in found["full"]["text"]
-    assert read(tmp_path, "", "--as-author")["run"]["env"] == {}  # a rerun keeps its rules
+    assert read(tmp_path, "")["run"]["env"] == {}

@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from describing import RELEASES, describe
+from describing import describe
 from plugin_runs import write
 
 pytestmark = pytest.mark.harmless
@@ -32,7 +32,7 @@ SOURCES = {
 
 def describe_files(root: Path, files: dict[str, str], *flags: str) -> dict[str, Any]:
     write(root, {"test_a.py": "def test_it(): pass\n", **files})
-    return describe(str(root), ["3.11", "--as-author", *RELEASES, *flags])
+    return describe(str(root), ["3.11", "--as-author", *flags])
 
 
 @pytest.mark.parametrize("item", ["hunter2 my token", "hunter2=="])

@@ -10,8 +10,7 @@ from plugin_runs import write
 
 pytestmark = pytest.mark.harmless
 
-EARLIER = "3.11 3.13 3.12 3.9 --recipes --as-author --fitting --origins --declared"
-FLAGS = EARLIER + " --newest"
+FLAGS = "3.11 3.13 3.12 3.9 --as-author"
 READS = "import os\ndef test_it(): os.environ['MODE']\n"
 PROJECT = '[project]\nname = "shop"\nversion = "1"\n'
 
@@ -30,14 +29,13 @@ def list_packages(found: Any) -> list[str]:
     return str(longest["text"]).split()
 
 
-@pytest.mark.parametrize("version, command, now, before", [
-    ("3.9", "make test", "3.9", "3.11"), ("3.9", "./scripts/test", "3.9", "3.11"), ("3.x", "make test", "3.11", "3.11"),
-    ("|\n            3.11\n            3.13", "pytest", "3.13", "3.11"), ("${{\tenv.PY }}", "pytest", "3.12", "3.11"),
-    ("|\n            ${{\n              env.PY\n            }}", "pytest", "3.12", "3.12")])
-def test_the_python(tmp_path: Path, version: str, command: str, now: str, before: str) -> None:
-    steps, job = ("with:\n          python-version: " + version, command), "env: {PY: '3.12'}"
-    found = with_job(tmp_path, *steps, job=job)
-    assert (found["python"], with_job(tmp_path, *steps, job=job, flags=EARLIER)["python"]) == (now, before)
+@pytest.mark.parametrize("version, command, wanted", [
+    ("3.9", "make test", "3.9"), ("3.9", "./scripts/test", "3.9"), ("3.x", "make test", "3.11"),
+    ("|\n            3.11\n            3.13", "pytest", "3.13"), ("${{\tenv.PY }}", "pytest", "3.12"),
+    ("|\n            ${{\n              env.PY\n            }}", "pytest", "3.12")])
+def test_the_python(tmp_path: Path, version: str, command: str, wanted: str) -> None:
+    found = with_job(tmp_path, "with:\n          python-version: " + version, command, job="env: {PY: '3.12'}")
+    assert found["python"] == wanted
     assert "not valid YAML" not in str(found["notes"])
 
 
@@ -62,7 +60,6 @@ def test_the_python(tmp_path: Path, version: str, command: str, now: str, before
 def test_the_packages(tmp_path: Path, listed: str, steps: list[str], wanted: str) -> None:
     files = {"requirements.txt": listed + "\n", "other.txt": ""}
     assert list_packages(with_job(tmp_path, *steps, "pytest", files=files)) == wanted.split()
-    assert with_job(tmp_path, *steps, "pytest", files=files, flags=EARLIER)["named"] is None
 
 
 def test_a_failure_of_the_packages_drops_nothing_else(tmp_path: Path) -> None:
@@ -88,7 +85,7 @@ def test_other_sources_come_first(tmp_path: Path, files: dict[str, str], flags: 
     ("", ["export MODE=${OTHER:-a}\nif [ $B ]; then\n export MODE=b\nfi\npytest"], "a"),
     ("env: {MODE: a}", ["export MODE=$(date)\npytest"], "a"), ("", ["MODE=${{ secrets.KEY }} pytest"], None)])
 def test_the_variables(tmp_path: Path, job: str, steps: list[str], value: str | None) -> None:
-    assert (with_job(tmp_path, *steps, job=job)["run"] or {"env": {}})["env"] == ({"MODE": value} if value else {})
+    assert (with_job(tmp_path, *steps, job=job)["run"] or {"env": {}})["env"].get("MODE") == value
 
 
 @pytest.mark.parametrize("job, step, folders", [
@@ -113,7 +110,8 @@ def test_options_in_a_variable_are_quoted_and_not_applied(tmp_path: Path, comman
 
 def test_a_script_is_quoted(tmp_path: Path) -> None:
     found = with_job(tmp_path, "KEY=a-secret make test")
-    assert "runs `make test`, which is not read" in found["notes"][0] and found["note_codes"] == [None]
+    assert "runs `make test`, which is not read" in found["notes"][-1] and not any(found["note_codes"])
+    assert "a-secret" not in str(found["notes"])
     assert with_job(tmp_path, "pytest")["notes"] == []
 
 

@@ -8,7 +8,6 @@ import zipfile
 from typing import Callable, Dict, List, Union
 
 import pytest
-from describing import name_rules
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "../../../runner/describe"))
@@ -365,7 +364,7 @@ POETRY_RANGE = '[tool.poetry.dependencies]\npython = "%s"\n'
 def test_the_order_of_pythons(project: Describe, tmp_path: pathlib.Path, settings: str, pin: str, flag: str,
                               python: str, is_wish: bool, note: str) -> None:
     project({"pyproject.toml": settings, ".python-version": pin, "test_a.py": TEST})
-    args = name_rules(["3.11", "3.14", "3.12", "3.9", "--recipes", *flag.split()])
+    args = ["3.11", "3.14", "3.12", "3.9", *flag.split()]
     got = describe.describe(str(tmp_path / "p"), args)
     assert (got["python"], got["is_python_wish"]) == (python, is_wish)
     assert [note in text for text in got["notes"] if "Python" in text] == [True] * bool(note)

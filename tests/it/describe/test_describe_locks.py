@@ -8,7 +8,6 @@ import sys
 from typing import Any, Callable, Dict, List
 
 import pytest
-from describing import name_rules
 from packaging.markers import Marker
 from packaging.specifiers import SpecifierSet
 from poetry.core.constraints.version import Version, parse_constraint
@@ -33,7 +32,7 @@ def read(tmp_path: pathlib.Path) -> Read:
         for name, text in files.items():
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             (root / name).write_text(text)
-        got = describe.describe(str(root), name_rules(args))
+        got = describe.describe(str(root), args)
         found = got["full"] or got["requirements"]
         return dict(got, lines=sorted(found["text"].splitlines()), pins=found["constraints"].splitlines(),
                     rows=found["rows"])
@@ -176,7 +175,7 @@ def test_a_git_package_that_another_package_needs(read: Read) -> None:
     got = read({"pyproject.toml": PROJECT + 'dependencies = ["dates"]\n', "uv.lock": """
 package = [{name = "six", version = "9", source = {git = "https://git.example/six"}},
            {name = "dates", version = "1", source = {registry = "x"}, dependencies = [{name = "six"}]}]"""})
-    assert got["notes"] == ["uv.lock takes six from git or a URL; packages that depend on it get the one of the index"]
+    assert "uv.lock takes six from git or a URL; packages that depend on it get the one of the index" in got["notes"]
 
 
 @pytest.mark.parametrize("name, text", [
@@ -241,14 +240,14 @@ def test_packages_that_no_test_names(read: Read) -> None:
 
 
 @pytest.mark.parametrize("pytest_line, lines", [
-    ("pytest==5.4.1", ["attrs==19.3.0", "pluggy>=0.12", "py>=1.11", "pytest<7,>=6.2.5"]),
-    ("pytest==6.2.5", ["attrs==19.3.0", "pluggy==0.9.0", "py>=1.11", "pytest==6.2.5"])])
+    ("pytest==5.4.1", ["attrs>=19.2", "pluggy>=0.12", "py>=1.11", "pytest<7,>=6.2.5"]),
+    ("pytest==6.2.5", ["attrs==19.1.0", "pluggy>=0.12", "py>=1.11", "pytest==6.2.5"])])
 def test_dependencies_of_pytest_are_raised_with_it(read: Read, pytest_line: str, lines: List[str]) -> None:
-    assert read({"requirements.txt": "attrs==19.3.0\npluggy==0.9.0\npy==1.8.1\n" + pytest_line})["lines"] == lines
+    assert read({"requirements.txt": "attrs==19.1.0\npluggy==0.9.0\npy==1.8.1\n" + pytest_line})["lines"] == lines
 
 
 def test_an_old_pluggy_does_not_choose_pytest(read: Read) -> None:
-    found = read({"requirements.txt": "attrs==17.2.0\npluggy==0.4.0\n"}, "--recipes")
+    found = read({"requirements.txt": "attrs==17.2.0\npluggy==0.4.0\n"})
     assert found["lines"] == ["attrs==17.2.0", "pluggy>=0.12"] and "too old for pytest" in found["notes"][0]
 
 

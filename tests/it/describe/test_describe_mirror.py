@@ -26,7 +26,7 @@ JUNK = [None, True, 7, 1e400, "", "\0", "\ud800", "é", "-r /etc/passwd", "a\n--
 
 def described(folder: Path, files: dict[str, str], *args: str, **environment: Any) -> dict[str, Any]:
     write(folder, {ENVIRONMENT: json.dumps({"wheels": [WHEEL], **environment}), **files})
-    return describe(str(folder), ["3.11.2", "3.12.1", "--python=3.12", "--recipes", "--mirror", *args])
+    return describe(str(folder), ["3.11.2", "3.12.1", "--python=3.12", "--mirror", *args])
 
 
 def test_nothing_is_guessed(tmp_path: Path) -> None:

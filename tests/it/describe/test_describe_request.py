@@ -30,11 +30,9 @@ def test_a_request_adds_packages(tmp_path: Path, arg: str, package: str) -> None
     assert package in got["requirements"]["text"].split() and got["refusal"] is None
 
 
-@pytest.mark.parametrize("release, source", [("--declared", 'optional dependencies "test"'),
-                                             ("--origins", "extra test")])
-def test_a_source_keeps_its_words_where_plans_are_identified_by_them(tmp_path: Path, release: str, source: str) -> None:
+def test_the_source_names_the_optional_dependencies(tmp_path: Path) -> None:
     (tmp_path / "pyproject.toml").write_text(PYPROJECT.replace("Fast_Json", "test"))
-    assert describing.describe(str(tmp_path), ["3.11.7", release])["requirements"]["source"].endswith(source)
+    assert describing.describe(str(tmp_path))["requirements"]["source"] == 'optional dependencies "test"'
 
 
 def test_an_unknown_name_is_refused(tmp_path: Path) -> None:

@@ -57,7 +57,7 @@ def test_a_dependency_may_have_a_marker(settings: Settings) -> None:
 @pytest.mark.parametrize("value, chosen", [
     (">=3.12", "3.12.4"), ('">=3.12"', "3.12.4"), ("Python >=3.12", "3.12.4"), ("≥3.12", "3.12.4"), ("3.12", "3.12.4"),
     ("3.12+", "3.12.4"), ("3.12.x", "3.12.4"), ("=3.12", "3.12.4"), ("==3.12.4", "3.12.4"), ("3.12.4", "3.12.4"),
-    (">=3.8, <3.12", "3.11.7"), (">=3.12 ; or so", "3.12.4"), ("3.13", None)])
+    (">=3.8, <3.12", "3.11.7"), (">=3.12 ; or so", "3.12.4"), ("3.10", None)])
 def test_python(settings: Settings, value: str, chosen: str | None) -> None:
     got = settings("[testmesh]\npython = %s" % value)
     assert (got["python"], got["notes"]) == (chosen, [])

@@ -34,10 +34,9 @@ def with_job(code: str) -> dict[str, str]:
     HELD + "if not URL: URL = 'sqlite://'\nconnect(URL)",
     HELD + "\fif settings.URL: connect(settings.URL)",
     "def f():\n  url = os.getenv('URL')\n  if url is None: return memory()\n  return connect(url)\ndef g(url): url"])
-def test_a_switch_is_guessed_only_by_the_earlier_rules(tmp_path: Path, code: str) -> None:
-    values, notes = guess(tmp_path, with_job(code), "--recipes")
+def test_a_switch_is_not_guessed(tmp_path: Path, code: str) -> None:
+    values, notes = guess(tmp_path, with_job(code))
     assert values == {} and "URL is read only to choose a branch" in notes
-    assert guess(tmp_path, {})[0] == {"URL": "ci"}
 
 
 @pytest.mark.parametrize("code", [
@@ -52,7 +51,7 @@ def test_a_switch_is_guessed_only_by_the_earlier_rules(tmp_path: Path, code: str
     HELD + "if URL: log(URL)\fconnect(settings.URL)",
     "class Settings(BaseSettings):\n  url: str\nif os.getenv('URL'): pass"])
 def test_a_needed_variable_is_guessed(tmp_path: Path, code: str) -> None:
-    assert guess(tmp_path, with_job(code), "--recipes")[0] == {"URL": "ci"}
+    assert guess(tmp_path, with_job(code))[0] == {"URL": "ci"}
 
 
 def test_no_services_means_no_variables_for_them(tmp_path: Path) -> None:
@@ -60,7 +59,7 @@ def test_no_services_means_no_variables_for_them(tmp_path: Path) -> None:
     every = {**kept, "URL": "postgresql+asyncpg://db/x", "DB_HOST": "db", "PGUSER": "u", "BROKER": "redis://cache"}
     files = {"app.py": "".join(f"os.getenv('{name}')\n" for name in every), "testmesh.ini": "services = None",
              ".env.example": "".join(f"{name}={value}\n" for name, value in every.items())}
-    values, notes = guess(tmp_path, files, "--recipes")
+    values, notes = guess(tmp_path, files)
     assert values == kept and "BROKER, DB_HOST, PGUSER and URL are for a service" in notes
-    assert set(guess(tmp_path, {}, "--recipes", "--service=redis")[0]) == {*kept, "BROKER", "REDIS_URL"}
-    assert guess(tmp_path, {})[0] == guess(tmp_path, {"testmesh.ini": ""}, "--recipes")[0] == every
+    assert set(guess(tmp_path, {}, "--service=redis")[0]) == {*kept, "BROKER", "REDIS_URL"}
+    assert guess(tmp_path, {"testmesh.ini": ""})[0] == every

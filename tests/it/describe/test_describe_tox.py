@@ -29,7 +29,7 @@ def environment(commands: str = "pytest", before: str = "", **values: Any) -> di
 
 def describe(root: Path, *environments: Any, files: Any = (), flags: str = "") -> dict[str, Any]:
     write(root, {**FILES, **dict(files)})
-    return describe_with_answers(str(root), ["3.11", "--recipes", *flags.split()],
+    return describe_with_answers(str(root), ["3.11", *flags.split()],
                                  {"tox": {"environments": environments}, "uv": {"error": "none"}})
 
 
@@ -158,10 +158,6 @@ def test_the_plugin_gets_the_settings_and_files_of_django(tmp_path: Path) -> Non
     assert run["env"] == {"DJANGO_SETTINGS_MODULE": "site.settings"}
 
 
-def test_an_evaluation_of_an_earlier_release_does_not_ask(tmp_path: Path) -> None:
-    assert describe_with_answers(str(write(tmp_path, FILES)), ["3.11"])["asked"] == []
-
-
 def test_an_environment_of_the_request_must_qualify(tmp_path: Path) -> None:
     assert "has no pytest" in describe(tmp_path, environment("flake8"), flags="--tox=py")["refusal"]
 
@@ -196,11 +192,11 @@ def test_any_answer_gives_a_description_inside_of_the_project(tmp_path: Path) ->
     assert used > 50
 
 
-@pytest.mark.parametrize("flags, name", [("--as-author --fitting", "py311-fast"), ("--as-author", "spelling")])
+@pytest.mark.parametrize("flags, name", [("--as-author", "py311-fast"), ("", "spelling")])
 def test_an_environment_named_for_the_python_is_preferred(tmp_path: Path, flags: str, name: str) -> None:
     found = describe(tmp_path, environment(name="spelling"), environment("flake8", name="lint"),
                      environment(name="py311-fast", installs_wheel=True), flags=flags)
     assert (found["tox"], found["other_pythons"]) == (name, [])
     told = ["one of the others with tests: spelling" in note or "its source was tested" in note
             for note in found["notes"]]
-    assert told == [True, True] * ("--fitting" in flags)
+    assert told == [True, True] * bool(flags)

@@ -38,7 +38,7 @@ metadata.requires-dev = {test = [{name = "pytest"}], docs = [{name = "sphinx"}]}
 def read(root: Path, args: str = "", answer: Any = None, project: str = PROJECT, lock: str = LOCK) -> dict[str, Any]:
     (root / "pyproject.toml").write_text(project)
     (root / "uv.lock").write_text(lock)
-    found = describe_with_answers(str(root), ["--recipes", *args.split()], {"uv": answer})
+    found = describe_with_answers(str(root), args.split(), {"uv": answer})
     return dict(found["requirements"], notes=found["notes"])
 
 
@@ -75,4 +75,5 @@ def test_the_rules_for_sources_apply(tmp_path: Path) -> None:
     text = "-i https://example.org/other\n-e /etc\nidna @ git+https://example.org/idna\npytest==8.0\nweb-kit==8.0\n"
     found = read(tmp_path, "", {"text": text}, PROJECT + sources)
     assert found["text"] == "pytest==8.0\n" and not found["is_resolved"]
-    assert [row["value"] for row in found["rows"]] == ["https://example.org/simple web-kit==8.0"]
+    assert [row["value"] for row in found["rows"]] == ["https://example.org/simple web-kit==8.0",
+                                                       "https://example.org/simple"]

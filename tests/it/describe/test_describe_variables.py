@@ -77,7 +77,7 @@ def test_an_empty_example_names_its_cure(project: Describe) -> None:
 
 
 def test_a_default_outweighs_the_workflow_with_a_note(project: Describe) -> None:
-    got = project({"app.py": "if os.getenv('TESTING'): os.getenv('KEY', 'x')",
+    got = project({"app.py": "if os.environ['TESTING']: os.getenv('KEY', 'x')",
                    CI: WORKFLOW % "KEY: ci, UNUSED: 1, TESTING: 1"})
     assert got["env"] == {"TESTING": "1"}
     assert got["notes"][1:] == ["KEY is read with a default and not taken from the CI workflow; "

@@ -11,8 +11,7 @@ from plugin_runs import write
 
 pytestmark = pytest.mark.harmless
 
-EARLIER = "3.11 3.12 3.9 --recipes --as-author --fitting --origins --declared --newest"
-FLAGS = EARLIER + " --whole"
+FLAGS = "3.11 3.12 3.9 --as-author"
 CODE = "import os\ndef test_it(): os.environ['KEY'], os.getenv('DB_HOST', 'db'), os.getenv('MODE', 'live')\n"
 POSTGRES = {"services": {"db": {"image": "postgres:16"}}}
 
@@ -48,7 +47,6 @@ def variables(found: Any) -> dict[str, str]:
 def test_the_main_job_gives_the_packages(tmp_path: Path, first: Any, is_main: bool) -> None:
     second = job("pip install six==2", "pytest")
     assert list_packages(with_jobs(tmp_path, first, second)) == ("six==1" if is_main else "six==2")
-    assert list_packages(with_jobs(tmp_path, first, second, flags=EARLIER)) == "six==1"
 
 
 @pytest.mark.parametrize("events, is_main", [({"schedule": []}, False), (["schedule", "push"], True), ("push", True)])
@@ -61,7 +59,7 @@ def test_a_nightly_job_is_not_the_main_one(tmp_path: Path, events: Any, is_main:
 @pytest.mark.parametrize("command", ["nosetests -v", "python -m nose2"])
 def test_nose_makes_a_test_job(tmp_path: Path, command: str) -> None:
     assert with_jobs(tmp_path, job("pip install nose2", command, **POSTGRES))["services"]
-    assert not with_jobs(tmp_path, job("pip install nose2", command, **POSTGRES), flags=EARLIER)["services"]
+    assert not with_jobs(tmp_path, job("pip install nose2", command, **POSTGRES), flags="3.11")["services"]
 
 
 MATRIX = {"strategy": {"matrix": {"py": ["3.9", "3.12"]}}}
@@ -136,9 +134,9 @@ def test_a_variable_of_one_test_step_is_not_for_all_tests(tmp_path: Path) -> Non
 
 
 @pytest.mark.parametrize("flags, files, command", [
-    (FLAGS + " --given", {}, "pytest"), (EARLIER, {}, "pytest"),
+    (FLAGS + " --given", {}, "pytest"), ("3.11", {}, "pytest"),
     (FLAGS + " --tox=none", {"tox.ini": "[testenv]\n"}, "tox")])
-def test_where_the_rule_does_not_apply(tmp_path: Path, flags: str, files: Any, command: str) -> None:
+def test_where_the_job_gives_only_guesses(tmp_path: Path, flags: str, files: Any, command: str) -> None:
     assert "MODE" not in variables(with_jobs(tmp_path, job(command, env={"MODE": "a"}), files=files, flags=flags))
 
 

@@ -110,5 +110,5 @@ def test_a_folder_of_wheels_serves_only_if_the_index_lacks_a_package(index: Inde
 def test_date_and_python(tmp_path: Path, ini: str, flags: List[str], date: Optional[str], python: str) -> None:
     (tmp_path / "testmesh.ini").write_text(ini + "\n")
     (tmp_path / "test_it.py").touch()
-    found = describe(str(tmp_path), ["3.11", "3.13", "3.9", "3.10", "--recipes", *flags])
+    found = describe(str(tmp_path), ["3.11", "3.13", "3.9", "3.10", *flags])
     assert (found["as_of"], found["python"]) == (date, python)
