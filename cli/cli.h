@@ -21,7 +21,6 @@ struct cli_parts {
     const char *release;               /* the lines that `version` prints */
     const unsigned char *describe_zip; /* a program in Python that describes a project's folder */
     size_t describe_zip_len;
-    const char *rules; /* the value of its --rules for a new upload */
     const void *samples; /* a zip of sample projects; for `dev` */
     size_t samples_len;
     const char *data_dir;         /* where a node of this user keeps its data by default */

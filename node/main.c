@@ -2,7 +2,6 @@
  * runs and hands the client what only a node's parts have. */
 #include "cli/cli.h"
 #include "node/apps/apps.h"
-#include "node/doc/rules.h"
 #include "node/machine.h"
 #include "node/node.h"
 #include "node/options.h"
@@ -101,7 +100,6 @@ int main(int argc, char **argv)
         .release = release_describe(),
         .describe_zip = describe_zip,
         .describe_zip_len = describe_zip_len,
-        .rules = rules_all_names,
         .samples = sample_projects,
         .samples_len = sample_projects_len,
         .data_dir = data_dir,

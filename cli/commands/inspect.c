@@ -75,10 +75,10 @@ static json_t *describe(const struct inspect_options *self, const struct unpack 
 {
     owned_fd int fd = memfd_create("describe.zip", MFD_CLOEXEC);
     owned_mem char *program = mem_printf("/proc/%d/fd/%d", (int)getpid(), fd);
-    owned_mem char *settings = mem_printf("--settings=%s", unpack->settings ? unpack->settings : "");
-    owned_mem char *rules = mem_printf("--rules=%s", parts->rules);
-    const char *const argv[] = {self->python, "-I",        program, unpack->tree,
-                                settings,     rules, "--as-author", flag, NULL};
+    owned_mem char *settings =
+        mem_printf("--settings=%s", unpack->settings ? unpack->settings : "");
+    const char *const argv[] = {self->python, "-I",          program, unpack->tree,
+                                settings,     "--as-author", flag,    NULL};
     const struct local_run spec = {
         .argv = argv, .timeout_ms = DESCRIBE_MS, .output_max = DESCRIBE_MAX};
     owned_buf out = BUF_INIT;

@@ -8,10 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Python 3.N appears N years after this day, from 3.8 on. */
-#define OCTOBER_2011_S UINT64_C(1317427200)
-#define YEAR_S         UINT64_C(31557600)
-
 __attribute__((format(printf, 2, 3))) static const char *format(const struct setup_search *search,
                                                                 const char *fmt, ...)
 {
@@ -150,9 +146,8 @@ static bool try_without_tox(const struct setup_search *search, struct setup *nex
 /* Retries come in the order of their rows, and each comes once. */
 static bool may_retry(const struct setup_search *search, size_t row)
 {
-    bool has_one_retry = !rules_have(search->facts.rules, RULE_SEPARATE_RETRIES);
     for (const struct setup_trial *each = search->latest; each; each = each->earlier)
-        if (is_retry(each) && (has_one_retry || each->fallback >= &fallbacks[row]))
+        if (is_retry(each) && each->fallback >= &fallbacks[row])
             return false;
     return search->facts.may_retry;
 }
@@ -178,9 +173,7 @@ static bool may_try_first_python(const struct setup_search *search)
 static bool may_try_newer_python(const struct setup_search *search)
 {
     const struct setup_report *report = &search->current->report;
-    return may_retry(search, FALLBACK_newer_python) &&
-           (report->is_date_open || rules_have(search->facts.rules, RULE_AS_DECLARED)) &&
-           !report->is_locked && report->newer_pythons;
+    return may_retry(search, FALLBACK_newer_python) && !report->is_locked && report->newer_pythons;
 }
 
 static bool may_try_date(const struct setup_search *search)
@@ -213,48 +206,29 @@ static bool try_first_python(const struct setup_search *search, struct setup *ne
                       next);
 }
 
-/* Before RULE_AS_DECLARED, it takes the newest Python that existed at the time of the commit, or
- * else the oldest. */
 static bool try_newer_python(const struct setup_search *search, struct setup *next)
 {
-    const struct setup_facts *facts = &search->facts;
     const struct setup_report *report = &search->current->report;
-    bool is_syntax = rules_have(facts->rules, RULE_SEPARATE_RETRIES)
-                         ? report->imports.has_syntax_error
-                         : report->imports.is_syntax_error && do_most_fail(&report->imports);
-    if (!is_syntax || !may_try_newer_python(search))
-        return false;
-    unsigned chosen = 0;
-    for (unsigned minor = 0; minor < 64; minor++) {
-        if (rules_have(facts->rules, RULE_AS_DECLARED) && minor != report->imports.parsing_python)
-            continue;
-        bool existed =
-            facts->committed_s == 0 || OCTOBER_2011_S + minor * YEAR_S <= facts->committed_s;
-        if ((report->newer_pythons >> minor & 1) && (existed || chosen == 0))
-            chosen = minor;
-    }
-    return chosen > 0 &&
-           fix_python(search, format(search, "3.%u", chosen),
+    unsigned minor = report->imports.parsing_python;
+    return report->imports.has_syntax_error && may_try_newer_python(search) && minor < 64 &&
+           (report->newer_pythons >> minor & 1) &&
+           fix_python(search, format(search, "3.%u", minor),
                       "because test modules meet a SyntaxError with the default version", next);
 }
 
 static bool try_commit_date(const struct setup_search *search, struct setup *next)
 {
     const struct setup_report *report = &search->current->report;
-    bool is_bad_syntax =
-        report->imports.is_syntax_error &&
-        (report->newer_pythons || rules_have(search->facts.rules, RULE_AS_DECLARED) ||
-         !may_retry(search, FALLBACK_newer_python));
     next->date = search->facts.date;
     next->todays_error = report->imports.error;
     next->python = next->python_note = NULL;
     next->is_python_fixed = false;
     return do_most_fail(&report->imports) && may_try_date(search) && !report->is_locked &&
-           !is_bad_syntax;
+           !report->imports.is_syntax_error;
 }
 
 const struct fallback fallbacks[FALLBACK_COUNT] = {
-#define FALLBACK(name, rule, start, keep, ...) {rule, SETUP_TRY_##start, KEEP_##keep, try_##name},
+#define FALLBACK(name, start, keep, ...) {SETUP_TRY_##start, KEEP_##keep, try_##name},
 #include "node/prepare/fallbacks.tbl"
 #undef FALLBACK
 };

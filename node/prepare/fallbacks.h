@@ -4,8 +4,6 @@
 
 #include "node/prepare/setup_state.h"
 
-#define ANY_RULES RULE_COUNT
-
 /* The condition for keeping a trial instead of its base. docs/generate.py reads the comments. */
 enum fallback_keep {
     KEEP_ALWAYS,        /* always */
@@ -14,7 +12,6 @@ enum fallback_keep {
 };
 
 struct fallback {
-    enum rule rule;
     enum setup_move start;   /* SETUP_TRY_ANEW begins with the longest list again */
     enum fallback_keep keep; /* A fallback with KEEP_MORE_IMPORTS is called a *retry*. */
     /* Changes `next`, and returns whether the fallback applies to the current trial. */

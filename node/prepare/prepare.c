@@ -392,6 +392,13 @@ static void keep_given_files(struct prepare_work *work, const struct doc_grading
     work->has_formats = doc_has_format(grading);
 }
 
+/* A stored plan may name its list only in words. Today's description need not have that list, so
+ * such a plan binds neither the packages nor the build. */
+static bool has_unnumbered_list(const struct doc_plan *plan)
+{
+    return plan->requirements && !plan->recipe.list;
+}
+
 /* A plan of the rerun replaces all of this but the versions. */
 static void keep_earlier(struct prepare_work *work, const struct prepare_spec *spec)
 {
@@ -425,7 +432,7 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
                    spec->is_of_plan ? &spec->plan->recipe.choices : NULL);
         work->plan.services = spec->plan->services;
     }
-    if (spec->plan && spec->plan->python && spec->is_of_plan) {
+    if (spec->plan && spec->plan->python && spec->is_of_plan && !has_unnumbered_list(spec->plan)) {
         const char *left_out = spec->plan->left_out ? spec->plan->left_out : "";
         work->plan.list = arena_text(work->arena, spec->plan->requirements, DOC_TEXT_MAX);
         work->plan.leave_out = arena_text(work->arena, left_out, DOC_LEFT_OUT_MAX);
@@ -438,8 +445,7 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
     }
     work->was_planned_with_tools = spec->plan && !spec->plan->lacks_tools;
     work->has_given_tests = spec->req && doc_has_given_tests(spec->req);
-    work->rules = rules_of_request(spec->req);
-    if (spec->req && rules_have(work->rules, RULE_VERSION_SETS) && !req.options.is_mirror) {
+    if (spec->req && !req.options.is_mirror) {
         /* The plugin sends its new runs as reruns. */
         bool is_rerun = spec->req->rerun_of && !req.options.has_own_command;
         work->is_new = !is_rerun && !spec->req->hand_in.student;
@@ -447,14 +453,13 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
     }
     work->is_as_author = spec->req && doc_installs_as_author(spec->req);
     work->tags = arena_text(work->arena, spec->tags, DOC_NAME_MAX);
-    work->compares = work->has_given_tests && spec->given_count > 0 &&
-                     rules_have(work->rules, RULE_COMPARED_FILES);
-    work->keeps_own = work->compares && spec->req->grading->keeps_own;
+    bool has_given_modules = work->has_given_tests && spec->given_count > 0;
+    work->keeps_own = has_given_modules && spec->req->grading->keeps_own;
     if (spec->overlay_path && spec->req && spec->req->grading) {
         work->placement = arena_text(work->arena, spec->req->grading->placement, DOC_PLACEMENT_MAX);
         work->folder = arena_text(work->arena, spec->req->grading->folder, DOC_PATH_MAX);
     }
-    if (work->has_given_tests && spec->given_count > 0 && (req.given_setup || req.options.setup))
+    if (has_given_modules && (req.given_setup || req.options.setup))
         keep_given_files(work, spec->req->grading);
     if (spec->secrets)
         (void)variables_copy(&work->secrets, spec->secrets->bytes, spec->secrets->len);
@@ -533,12 +538,14 @@ bool prepare_is_built(const struct prepared *self)
 
 bool prepare_fits_plan(const struct prepared *self, const struct doc_plan *plan)
 {
-    return !plan->python ||
-           (strcmp(plan->python, self->python) == 0 && plan->services == self->services &&
-            doc_choice_is_equal(plan->recipe.choices.tox, self->recipe.tox) &&
+    if (!plan->python)
+        return true;
+    if (strcmp(plan->python, self->python) != 0 || plan->services != self->services)
+        return false;
+    return has_unnumbered_list(plan) ||
+           (doc_choice_is_equal(plan->recipe.choices.tox, self->recipe.tox) &&
             doc_choice_is_equal(plan->recipe.choices.as_of, self->recipe.packages.as_of) &&
-            doc_recipe_has_list(&plan->recipe, plan->requirements, list_number(self->list),
-                                self->describe.lists[self->list].source) &&
+            plan->recipe.list == list_number(self->list) &&
             plan->recipe.is_built == prepare_is_built(self) &&
             (plan->lacks_tools || !self->lacks_tools) &&
             answers_agree(&self->work->answers, plan->recipe.choices.unanswered) &&

@@ -107,12 +107,10 @@ struct prepare_work {
     size_t given_count;
     struct doc_words given_files; /* its other Python files; only with a set-up command */
     bool has_formats;
-    bool compares;         /* the overlay with the project */
-    bool keeps_own;        /* the project's folder of tests */
-    bool has_given_tests;  /* the request has, though this tree may not */
-    struct rules rules;    /* of the request; `req` has none */
-    bool is_as_author;     /* doc_installs_as_author() */
-    const char *tags;      /* as in struct doc_project; in `arena` */
+    bool keeps_own;                          /* the project's folder of tests */
+    bool has_given_tests;                    /* the request has, though this tree may not */
+    bool is_as_author;                       /* doc_installs_as_author() */
+    const char *tags;                        /* as in struct doc_project; in `arena` */
     const struct doc *(*get_doc)(void *arg); /* NULL if no sets of versions apply */
     bool is_new; /* its evaluation may renew versions: no rerun, attempt or mirror */
     bool is_search;

@@ -13,14 +13,11 @@ void setup_init(struct setup_search *self, struct arena *arena, const struct doc
     *self = (struct setup_search){.arena = arena, .current = first, .latest = first};
     if (!req)
         return;
-    self->facts = (struct setup_facts){.rules = rules_of_request(req),
-                                       .needs_all = req->options.has_strict_requirements ||
-                                                    req->options.has_strict_verdicts,
-                                       .may_retry = doc_own_tests_have(req, RULE_PACKAGE_DATES) &&
-                                                    !req->options.has_strict_verdicts,
-                                       .chooses_python = as_of_chooses_python(req),
-                                       .committed_s = committed_s};
-    self->facts.has_date_code = doc_installs_as_author(req) && rules_apply(req, RULE_WHOLE_JOB);
+    self->facts = (struct setup_facts){
+        .needs_all = req->options.has_strict_requirements || req->options.has_strict_verdicts,
+        .may_retry = !doc_has_given_tests(req) && !req->options.has_strict_verdicts,
+        .chooses_python = as_of_chooses_python(req),
+        .has_date_code = doc_installs_as_author(req)};
     (void)as_of_commit(committed_s, req->created_ms, self->facts.date);
 }
 
@@ -71,13 +68,12 @@ static bool fall_back(struct setup_search *self)
 {
     struct setup_trial *base = self->current;
     for (const struct fallback *row = fallbacks; row < fallbacks + FALLBACK_COUNT; row++) {
-        bool is_open = row->rule == ANY_RULES || rules_have(self->facts.rules, row->rule);
         struct setup next = base->setup;
         if (row->start == SETUP_TRY_ANEW) {
             next.list = LIST_NONE;
             next.python = next.is_python_fixed ? next.python : NULL;
         }
-        if (!is_open || !row->propose(self, &next) || was_tried(self, &next))
+        if (!row->propose(self, &next) || was_tried(self, &next))
             continue;
         self->current = arena_take(self->arena, sizeof *self->current);
         *self->current = (struct setup_trial){

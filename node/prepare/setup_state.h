@@ -84,14 +84,12 @@ struct setup_trial {
 };
 
 struct setup_facts {
-    struct rules rules;
     bool needs_all;               /* a package that cannot be installed is a failure */
     bool may_retry;               /* failed imports may change the set-up */
     bool chooses_python;          /* a date would also choose the Python */
     bool has_date_code;           /* the advice on a date is stored with its code */
     bool keeps_tox;               /* an earlier preparation has decided on tox */
     bool keeps_list;              /* and on the list, so there is only one candidate */
-    uint32_t committed_s;         /* Unix time; 0 for an archive */
     char date[SETTING_DATE_TEXT]; /* of the commit, if that is old; else empty */
 };
 

@@ -89,7 +89,7 @@ void stage_note_failed_build(struct prepare_work *work, const char *python)
         return;
     owned_mem char *message = mem_printf("a build failed, and the node lacks %s", missing);
     stage_note(work, mem_strdup(message));
-    if (rules_have(work->rules, RULE_BUILD_TOOLS) && !work->self.lacks_tools)
+    if (!work->self.lacks_tools)
         work->self.lacks_tools = steal_ptr(&message);
 }
 

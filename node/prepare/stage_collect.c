@@ -48,7 +48,7 @@ static char *modules_path(struct prepare_work *work)
                                  recipe->pytest.directory ? recipe->pytest.directory : "",
                                  options->has_strict_verdicts ? "strict" : "",
                                  options->coverage == DOC_COVERAGE_DATA ? "data" : "",
-                                 rules_have(work->rules, RULE_SAME_MODULE_NAMES) ? "names" : ""};
+                                 "names"};
     struct hash_state state;
     struct hash key;
     char hex[HASH_HEX];
@@ -71,7 +71,7 @@ static char *modules_path(struct prepare_work *work)
  * pass where pytest fails. `clash` is the harness's sentence about them, or NULL. */
 static void take_name_clash(struct prepare_work *work, const char *clash)
 {
-    if (!clash || work->has_given_tests || !rules_have(work->rules, RULE_SAME_MODULE_NAMES))
+    if (!clash || work->has_given_tests)
         return;
     if (work->req->options.has_strict_verdicts) {
         work->self.is_undivided = true;

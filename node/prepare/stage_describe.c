@@ -121,17 +121,6 @@ static void put_facts_for_job(const struct prepare_work *work, struct buf *out)
     buf_putc(out, '\n');
 }
 
-static void put_rules(const struct prepare_work *work, struct buf *out)
-{
-    buf_puts(out, "--rules=");
-    rules_put_names(work->rules, out);
-    buf_puts(out, "\n");
-    if (work->is_as_author && has_arguments(work))
-        buf_puts(out, "--has-arguments\n");
-    if (work->is_as_author && rules_have(work->rules, RULE_WHOLE_JOB))
-        put_facts_for_job(work, out);
-}
-
 /* Appends the arguments of describe.py, one on each line: the available interpreters, then the
  * request's options. */
 static void put_arguments(const struct prepare_work *work, struct buf *out)
@@ -147,7 +136,10 @@ static void put_arguments(const struct prepare_work *work, struct buf *out)
     put_repeated_flag("extra", options->extras, out);
     put_repeated_flag("group", options->groups, out);
     put_repeated_flag("with", options->with, out);
-    put_rules(work, out);
+    if (work->is_as_author && has_arguments(work))
+        buf_puts(out, "--has-arguments\n");
+    if (work->is_as_author)
+        put_facts_for_job(work, out);
     if (options->coverage != DOC_COVERAGE_AS_SET)
         buf_puts(out, "--coverage\n");
     if (work->has_given_tests)
@@ -162,7 +154,7 @@ static void put_arguments(const struct prepare_work *work, struct buf *out)
         buf_puts(out, work->req->kind == DOC_GIT ? "--as-author\n--url\n" : "--as-author\n");
     if (work->is_as_author && work->tags && !strchr(work->tags, '\n'))
         buf_printf(out, "--tags=%s\n", work->tags);
-    if (rules_have(work->rules, RULE_PROJECT_TOOLS) && !work->has_given_tests)
+    if (!work->has_given_tests)
         put_tox(work, out);
 }
 

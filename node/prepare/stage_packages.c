@@ -223,8 +223,7 @@ static int read_list(struct prepare_work *work, enum list_kind kind, struct list
 {
     int rc = env_store_read(work->host->config.envs, &work->self.describe.lists[kind],
                             is_asked_strictly(work, kind), out, err);
-    stage_report(work)->lacks_source =
-        out->lacks_source && work->is_as_author && rules_have(work->rules, RULE_PACKAGE_ORIGINS);
+    stage_report(work)->lacks_source = out->lacks_source && work->is_as_author;
     work->self.is_over_limit =
         rc && !list_is_optional(kind) && strcmp(err_name(err), "requirement-limit") == 0;
     if (rc == 0) {
@@ -388,14 +387,11 @@ static enum stage_result extend(struct prepare_work *work, const struct env *env
                                       is_first ? buf_str(&versions) : work->extended.versions,
                                   .missing = is_first ? env->missing : work->extended.missing,
                                   .needless = work->extended.needless,
-                                  .lost = lost ? lost : "",
-                                  .counts_pins = lists[LIST_PINNED].requirements != NULL};
+                                  .lost = lost ? lost : ""};
     given_set_join(&set, as_given_lists(&student, &lists[LIST_FULL]), &joined);
     note_lines(work, MESSAGE_NONE, buf_str(&joined.notes));
-    if (set.counts_pins) {
-        work->extended.ignored = keep_lines(work, NULL, buf_str(&joined.ignored));
-        work->extended.added = keep_lines(work, NULL, buf_str(&joined.added));
-    }
+    work->extended.ignored = keep_lines(work, NULL, buf_str(&joined.ignored));
+    work->extended.added = keep_lines(work, NULL, buf_str(&joined.added));
     if (is_first && (is_refused || joined.adds)) {
         build_on(work, env, &set, LIST_FULL);
         return is_refused ? fail(work, SETUP_REFUSED, err.text) : acquire_joined(work, &joined);
@@ -448,7 +444,6 @@ static enum stage_result report_env(struct prepare_work *work, const struct env 
     struct setup_report *report = stage_report(work);
     owned_buf pins = BUF_INIT;
     if (report->set_list) {
-        bool has_notes = rules_have(work->rules, RULE_SET_NOTES);
         const char *older = find_older(work, env);
         packages_list_pins(env, &pins);
         work->self.installed = (struct doc_set){
@@ -457,8 +452,8 @@ static enum stage_result report_env(struct prepare_work *work, const struct env 
             .left_out =
                 *env->missing ? arena_text(work->arena, env->missing, DOC_LEFT_OUT_MAX) : NULL,
             .lost = work->bound.lost,
-            .older = has_notes && *older ? stage_keep_text(work, older) : NULL,
-            .is_aged = has_notes && env->is_aged};
+            .older = *older ? stage_keep_text(work, older) : NULL,
+            .is_aged = env->is_aged};
     }
     struct doc_set expected = work->bound;
     if (retries_omissions(work)) {
@@ -530,11 +525,11 @@ static void note_join(struct prepare_work *work, const struct env *env)
     owned_buf notes = BUF_INIT;
     owned_buf on_pins = BUF_INIT;
     packages_list_pins(env, &versions);
-    if (given->versions && given->added)
+    if (given->versions) {
         given_set_note_added(given->versions, given->added, buf_str(&versions), &notes);
-    if (given->versions)
         given_set_note_moves(given->versions, buf_str(&versions), &notes);
-    if (given->ignored && *given->ignored) {
+    }
+    if (*given->ignored) {
         const struct given_uses uses = find_uses(work, env);
         given_pins_note_ignored(&uses, buf_str(&versions), given->counted ? given->counted : "",
                                 env->missing, &on_pins);
@@ -549,7 +544,7 @@ static void note_namesakes(struct prepare_work *work, const struct env *env)
 {
     const struct describe_list *list = &work->self.describe.lists[work->self.list];
     owned_buf installed = BUF_INIT;
-    if (list->row_count > 0 && rules_have(work->rules, RULE_STATED_SETUP))
+    if (list->row_count > 0)
         packages_list_pins(env, &installed);
     for (const struct describe_row *row = list->rows; row < list->rows + list->row_count; row++)
         if (*row->name && requirements_have(buf_str(&installed), row->name))
@@ -592,7 +587,7 @@ static enum stage_result use_env(struct prepare_work *work)
         mem_printf("%s%s", given->versions ? given->left_out : "", env->left_out);
     owned_mem char *missing =
         mem_printf("%s%s", given->versions ? given->missing : "", env->missing);
-    if (given->versions || given->ignored)
+    if (given->ignored)
         note_join(work, env);
     note_lines(work, MESSAGE_CHANGED_REQUIREMENT, left_out);
     note_namesakes(work, env);

@@ -8,10 +8,8 @@
 static enum list_kind find_planned_list(const struct describe *project,
                                         const struct recipe_plan *plan)
 {
-    const struct doc_recipe recipe = {.list = plan->list_kind};
     enum list_kind kind = describe_find_list(project, LIST_NONE);
-    while (kind && !doc_recipe_has_list(&recipe, plan->list, list_number(kind),
-                                        project->lists[kind].source))
+    while (kind && list_number(kind) != plan->list_kind)
         kind = describe_find_list(project, kind + 1);
     return kind;
 }

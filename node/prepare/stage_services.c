@@ -27,13 +27,11 @@ static const struct service *get_service(uint32_t service_bit)
 }
 
 /* Returns why the mesh cannot start a service, to follow "the service NAME"; owned. */
-static char *explain_absence(const struct prepare_work *work, uint32_t service_bit)
+static char *explain_absence(uint32_t service_bit)
 {
     owned_mem char *known = service_name_set(UINT32_MAX);
     if (!service_bit)
         return mem_printf("is not supported; the services are %s", known);
-    if (!rules_have(work->rules, RULE_SERVICES))
-        return mem_strdup("is not available while a node runs an earlier release");
     return mem_printf("is on no node (package %s; see `testmesh doctor`)",
                       get_service(service_bit)->packages);
 }
@@ -79,7 +77,7 @@ static enum stage_result choose_services(struct prepare_work *work)
         const char *name = json_in_str(wanted, "name", "");
         uint32_t service_bit = service_find(name);
         owned_mem char *absent =
-            service_bit & self->recipe.services.usable ? NULL : explain_absence(work, service_bit);
+            service_bit & self->recipe.services.usable ? NULL : explain_absence(service_bit);
         if (absent && json_in_bool(wanted, "is_explicit", false)) {
             self->services = 0;
             return stage_fail(work, BLAME_CLUSTER, "the service %.60s %s", name, absent);

@@ -22,7 +22,8 @@
  * is not compared with the project. */
 static char *make_clashes_path(const struct prepare_work *work)
 {
-    return work->compares || work->placement ? mem_printf("%s/clashes.json", work->unit) : NULL;
+    bool compares = work->given_count > 0 || work->placement;
+    return compares ? mem_printf("%s/clashes.json", work->unit) : NULL;
 }
 
 static void read_texts(const json_t *array, size_t most, struct opt_list *out)
@@ -34,7 +35,7 @@ static void read_texts(const json_t *array, size_t most, struct opt_list *out)
 
 /* Copies the report on clashes into the preparation's result. A missing clashes.json means that no
  * files clash. The instructor's test modules (`given`) are filtered out here, because only the
- * grading rules identify those with unusual names. */
+ * request identifies those with unusual names. */
 static void read_clashes(struct prepare_work *work)
 {
     owned_mem char *path = make_clashes_path(work);
@@ -45,15 +46,14 @@ static void read_clashes(struct prepare_work *work)
     const json_t *files = json_object_get(clashes, "replacing");
     const char *lost = json_in_str(clashes, "lost_tests", NULL);
     read_texts(json_object_get(clashes, "notes"), DOC_NOTES_MAX, &work->self.placed);
-    if (!work->compares)
+    if (work->given_count == 0)
         return;
     for (size_t i = 0; i < json_array_size(files) && i < DOC_WORDS_MAX; i++) {
         const char *file = json_string_value(json_array_get(files, i));
         size_t at = 0;
         while (file && at < work->given_count && strcmp(work->given[at], file) != 0)
             at++;
-        if (!file || at < work->given_count ||
-            (given_is_list(file) && rules_have(work->rules, RULE_INSTRUCTORS_SET)))
+        if (!file || at < work->given_count || given_is_list(file))
             continue;
         opt_list_add(&work->self.replacing, file);
         opt_list_add(&work->self.replaced,
@@ -102,19 +102,18 @@ static enum stage_result start(struct prepare_work *work)
     owned_mem char *clashes = make_clashes_path(work);
     owned_mem char *settings = make_settings_path(work);
     stage_name_output(work);
-    struct materialise_spec spec = {
-        .bundle_path = work->bundle_path,
-        .bundle = work->bundle,
-        .overlay_path = work->overlay_path,
-        .overlay = work->overlay,
-        .replaces_tests = work->given_count > 0 && !work->keeps_own,
-        .reserves = work->given_count > 0 && rules_have(work->rules, RULE_NO_STUDENT_PLUGINS),
-        .finds_scripts = rules_have(work->rules, RULE_EXECUTABLE_SCRIPTS),
-        .placement = work->placement,
-        .clashes_path = clashes,
-        .settings_dir = settings,
-        .out_dir = work->output.fresh,
-        .program = work->host->program};
+    struct materialise_spec spec = {.bundle_path = work->bundle_path,
+                                    .bundle = work->bundle,
+                                    .overlay_path = work->overlay_path,
+                                    .overlay = work->overlay,
+                                    .replaces_tests = work->given_count > 0 && !work->keeps_own,
+                                    .reserves = work->given_count > 0,
+                                    .finds_scripts = work->has_given_tests,
+                                    .placement = work->placement,
+                                    .clashes_path = clashes,
+                                    .settings_dir = settings,
+                                    .out_dir = work->output.fresh,
+                                    .program = work->host->program};
     if (is_base(work)) {
         spec.bundle_path = work->base.bundle_path;
         spec.bundle = work->base.bundle;

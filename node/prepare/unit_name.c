@@ -1,5 +1,5 @@
 /* Names a project's cache folder by a hash of all that determines its unpacked files: the project
- * (`tree`), the instructor's tests (`overlay`), and the grading rules that say how the two are
+ * (`tree`), the instructor's tests (`overlay`), and the settings that say how the two are
  * combined. The strings below only serve to make the hashes differ. */
 #include "node/prepare/unit_name.h"
 
@@ -14,20 +14,14 @@ static void add_text(struct hash_state *state, const char *text)
 
 static void add_grading(struct hash_state *state, const struct doc_grading *grading)
 {
-    if (grading->module_count > 0)
+    if (grading->module_count > 0) {
         add_text(state, "given");
-    if (grading->module_count > 0 && rules_apply_to_tests(grading, RULE_COMPARED_FILES))
         add_text(state, grading->keeps_own ? "keeps" : "swaps");
+    }
     if (grading->placement)
         add_text(state, grading->placement);
-    if (rules_apply_to_tests(grading, RULE_NO_STUDENT_PLUGINS))
-        add_text(state, "real runners 2");
-    if (rules_apply_to_tests(grading, RULE_EXECUTABLE_SCRIPTS))
-        add_text(state, "scripts");
-    if (rules_apply_to_tests(grading, RULE_HANDED_OUT_COPIES))
-        add_text(state, "copies");
-    if (rules_apply_to_tests(grading, RULE_INSTRUCTORS_SET))
-        add_text(state, "replaced lists");
+    if (grading->module_count > 0) /* Change this text if the files are combined in another way. */
+        add_text(state, "real runners 2scriptscopiesreplaced lists");
 }
 
 struct hash unit_name(const struct hash *tree, const struct hash *overlay,

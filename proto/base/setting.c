@@ -20,17 +20,15 @@ static const struct row {
     const char *const *choices; /* ends with NULL */
     const char *fallback;
     const char *sources[SETTING_MODES];
-    const char *rule;
 } rows[] = {
 #define TYPE_CHOICE(...)                                                                           \
     TYPE_CHOICE, .choices = (const char *const[]) { __VA_ARGS__, NULL }
 #define TYPE_NUMBER(max_) TYPE_NUMBER, .max = (max_)
-#define SETTING(name, key_, type_, fallback_, in_project, in_class, in_mirror, rule_, ...)         \
+#define SETTING(name, key_, type_, fallback_, in_project, in_class, in_mirror, ...)                \
     {.key = (key_),                                                                                \
      .type = TYPE_##type_,                                                                         \
      .fallback = (fallback_),                                                                      \
-     .sources = {in_project, in_class, in_mirror},                                                 \
-     .rule = (rule_)},
+     .sources = {in_project, in_class, in_mirror}},
 #include "proto/base/settings.tbl"
 #undef SETTING
 #undef TYPE_NUMBER
@@ -85,13 +83,9 @@ bool setting_has_source(enum setting setting, enum setting_source source)
 
 char *setting_find_rule(enum setting setting, const char *text)
 {
-    const char *rule = setting < SETTING_COUNT ? rows[setting].rule : NULL;
-    if (!rule)
-        return NULL;
-    size_t len = strcspn(rule, "=");
-    owned_mem char *word = unquote(text);
-    return rule[len] == '\0' || strcasecmp(rule + len + 1, word) == 0 ? mem_strndup(rule, len)
-                                                                      : NULL;
+    (void)setting;
+    (void)text;
+    return NULL;
 }
 
 char *setting_explain_unknown(const char *name, const char *extra_keys)

@@ -325,7 +325,7 @@ void env_identity(const struct env_store *self, const struct python *python,
                python->executable, python->platform, self->uv != NULL ? "uv" : "pip",
                self->config.runtime_dir != NULL ? ENV_ROOT : self->config.dir);
     buf_printf(out, "index:\n%s%s", self->settings.index, wish->indexes);
-    /* Releases before 0.5.0 may have taken a namesake when a private index refused access. */
+    /* A cached environment without this line may have a namesake of a private package. */
     if (*wish->indexes != '\0' || strchr(self->settings.index, '@') != NULL)
         buf_puts(out, "refusals count\n");
     /* Such an environment may lack dependencies, so it must not serve a plain list of its pins. */

@@ -1,5 +1,5 @@
-/* given_pins: decides which of a student's pins count, among those that given_set.h has dropped
- * (the rule STUDENTS_PINS). Pure.
+/* given_pins: decides which of a student's pins count, among those that given_set.h has dropped.
+ * Pure.
  *
  * A pin counts if the student's code imports its package, or imports a package that needs it and
  * that the instructor does not name. It never counts for pytest and its dependencies, nor for a

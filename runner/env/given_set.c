@@ -14,8 +14,7 @@
 
 struct joining {
     const struct given_set *set;
-    struct opt_list ignored; /* the packages whose versions the student has chosen in vain */
-    struct buf *pins;        /* those lines */
+    struct buf *pins; /* the lines whose versions the student has chosen in vain */
     struct opt_list needless;
     bool frees_plugins; /* A plugin that was pinned for another pytest may break every test. */
 };
@@ -74,10 +73,8 @@ static void put_students(struct joining *self, const char *lines, const char *gi
             buf_printf(out, "%s\n", line);
             continue;
         }
-        if (has_other_version(self->set, line)) {
-            opt_list_add(&self->ignored, name);
+        if (has_other_version(self->set, line))
             buf_printf(self->pins, "%s%s\n", name, line + strcspn(line, "<>=!~ "));
-        }
         const char *marker = strstr(line, " ; ");
         if (are_requirements && (!is_in_set || line[strlen(name)] == '['))
             buf_printf(out, "%.*s%s\n", (int)strcspn(line, "<>=!~ "), line, marker ? marker : "");
@@ -161,18 +158,12 @@ void given_set_join(const struct given_set *self, struct given_lists student,
     buf_printf(&out->requirements, "%s%s%s%s", has_pre ? REQUIREMENTS_PRE : "", buf_str(&pins),
                buf_str(&kept), buf_str(&out->added));
     out->adds = !requirements_have_only(buf_str(&out->added), "pytest");
-    if (!self->counts_pins)
-        put_note(
-            "the instructor's list comes first, so the project's own versions of these packages "
-            "are ignored: ",
-            &joining.ignored, &out->notes);
     if (out->adds && (strstr(student.requirements, HASH) || strstr(student.constraints, HASH)))
         buf_puts(&out->notes, "no hashes are checked, because the project adds packages to the "
                               "instructor's list\n");
     put_note(
         "beside the instructor's packages the code does not need these, so they are not added: ",
         &joining.needless, &out->notes);
-    opt_list_fini(&joining.ignored);
     opt_list_fini(&joining.needless);
 }
 

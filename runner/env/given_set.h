@@ -26,7 +26,6 @@ struct given_set {
     const char *missing;      /* as in struct env */
     const char *needless;     /* a line for each other package whose modules the set supplies */
     const char *lost;         /* versions that the index no longer has, with ", " between them */
-    bool counts_pins;         /* given_pins.h takes up the ignored pins, and writes their note */
 };
 
 /* Zero it before use. */
@@ -35,7 +34,7 @@ struct given_join {
     struct buf fixed;     /* the lines among them that come from the instructor's list */
     struct buf preferred; /* the set without the lost versions */
     struct buf notes;     /* for the student, a line each */
-    struct buf ignored;   /* the student's dropped pins, as constraints */
+    struct buf ignored;   /* the student's dropped pins, as constraints, for given_pins.h */
     struct buf added;     /* the student's lines among `requirements` */
     bool adds;            /* the student asks for something that the set may lack */
 };

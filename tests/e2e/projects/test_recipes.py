@@ -1,4 +1,4 @@
-"""The stored recipe: its line, its testmesh.ini, reruns that repeat it, and the latest release, which has none."""
+"""The stored recipe: its line, its testmesh.ini, and reruns that repeat it."""
 from __future__ import annotations
 
 import json
@@ -10,7 +10,6 @@ from typing import Any
 
 import pytest
 import zips
-from mesh import Mesh
 from node import PROGRAM, Answer, Node, environment
 from packages import Index
 
@@ -33,7 +32,6 @@ WITH_TOX = {
                  "def test_not():\n    assert 0\n",
 }
 LOCKED = '[project]\nname = "shop"\nversion = "1"\nrequires-python = ">=3.9"\ndependencies = ["pytest"]\n'
-NEEDS_SETUP = {"testmesh.ini": "setup = touch made.txt\n", "test_it.py": "def test_it():\n    open('made.txt')\n"}
 
 
 def post(node: Node, files: dict[str, str], **fields: Any) -> Answer:
@@ -132,30 +130,3 @@ def test_recipes_of_tox_a_date_and_a_lock_file_are_repeated(tmp_path: Path) -> N
             for again, project in rerun(node, id), finish(node, post(node, {**files, "testmesh.ini": ini})):
                 assert (project["passed"], project["failed"], project["notes"]) == (1, 0, first["notes"]), project
                 assert show(node, again, "--recipe") == ini
-
-
-@pytest.mark.soak
-def test_recipes_begin_when_the_last_node_is_upgraded(old_program: str, tmp_path: Path) -> None:
-    with Mesh(tmp_path, 2, ["--slots", "1"], start=False) as mesh:
-        old, new = mesh.nodes
-        old.program = old_program
-        mesh.start()
-        refused = [(key, post(new, NEEDS_SETUP, options={key: value}))
-                   for key, value in (("tox", "py"), ("setup", "true"), ("as_of", "2020-08-07"))]
-        for key, answer in [*refused, ("setup", post(new, {"shop.py": ""}, tests=NEEDS_SETUP))]:
-            problem = answer.json()
-            assert problem["code"] == "mesh-upgrading" and f'"{key}"' in problem["detail"], problem
-        ids = [finish(node, post(node, NEEDS_SETUP))[0] for node in (old, new)]
-        assert "no recipe is stored" in str(old.wait_done(ids[1])["remarks"])
-        old.stop()
-        old.program = PROGRAM
-        mesh.start(old)
-        for id in ids:
-            again, project = rerun(old, id)
-            assert project["failed"] == 1 and "setup has no effect" in str(project["notes"]), project
-            assert "recipe" not in project and old.get(f"/evaluation/{again}/recipes/shop").status == 404
-        id, project = finish(old, post(old, NEEDS_SETUP))
-        assert project["passed"] == 1, project
-        mesh.wait_same(id)
-        for node in mesh.nodes:
-            assert "setup = touch made.txt\n" in show(node, id, "--recipe")

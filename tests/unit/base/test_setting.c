@@ -9,8 +9,7 @@
 #include <cmocka.h>
 
 static const char *const examples[] = {
-#define SETTING(name, key, type, fallback, in_project, in_class, in_mirror, rule, example, ...)    \
-    example,
+#define SETTING(name, key, type, fallback, in_project, in_class, in_mirror, example, ...) example,
 #include "proto/base/settings.tbl"
 #undef SETTING
 };

@@ -25,32 +25,42 @@ static void only_packages_outside_of_the_set_are_added(void **unused)
         struct given_lists student;
         const char *requirements, *constraints, *overrides, *note;
         bool adds;
+        const char *ignored;
     } cases[] = {
-        {{"gone\nloom>=1\nold==1\n", "yarn<9\n", ""}, GIVEN, "", "", "", false},
-        {{"twin==1\n", "", ""}, GIVEN, "", "", "not added: twin\n", false},
-        {{"gone==2\n", "", ""}, GIVEN, "", "", ": gone\n", false},
-        {{"loom==2\nyarn\n", "dye==1\n", ""}, GIVEN, "dye==1\n", "", "", false},
-        {{"loom==1\n", "loom==1\nyarn<2\n", "yarn==1\n"}, GIVEN, "", "", ": loom, yarn\n", false},
+        {{"gone\nloom>=1\nold==1\n", "yarn<9\n", ""}, GIVEN, "", "", "", false, ""},
+        {{"twin==1\n", "", ""}, GIVEN, "", "", "not added: twin\n", false, ""},
+        {{"gone==2\n", "", ""}, GIVEN, "", "", "", false, "gone==2\n"},
+        {{"loom==2\nyarn\n", "dye==1\n", ""}, GIVEN, "dye==1\n", "", "", false, ""},
+        {{"loom==1\n", "loom==1\nyarn<2\n", "yarn==1\n"},
+         GIVEN,
+         "",
+         "",
+         "",
+         false,
+         "loom==1\nloom==1\nyarn<2\nyarn==1\n"},
         {{"--pre\nloom-extra==1\n", "", "dye==2\n"},
          "--pre\n" GIVEN "loom-extra==1\n",
          "",
          "dye==2\n",
          "",
-         true},
+         true,
+         ""},
         {{"yarn[silk]==1 ; os_name == \"posix\"\n", "", ""},
          GIVEN "yarn[silk] ; os_name == \"posix\"\n",
          "",
          "",
-         ": yarn\n",
-         true},
+         "",
+         true,
+         "yarn==1 ; os_name == \"posix\"\n"},
         {{"pytest-a==1\n", "pytest==7\npytest-b==1\n", ""},
          GIVEN "pytest-a\n",
          "",
          "",
-         ": pytest, pytest-a, pytest-b\n",
-         true},
-        {{"pytest==9\npytest-a==1\n", "", ""}, GIVEN "pytest-a==1\n", "", "", "", true},
-        {{"dye==1 --hash=sha256:00\n", "", ""}, GIVEN "dye==1\n", "", "", "no hashes", true},
+         "",
+         true,
+         "pytest-a==1\npytest==7\npytest-b==1\n"},
+        {{"pytest==9\npytest-a==1\n", "", ""}, GIVEN "pytest-a==1\n", "", "", "", true, ""},
+        {{"dye==1 --hash=sha256:00\n", "", ""}, GIVEN "dye==1\n", "", "", "no hashes", true, ""},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         owned_given_join joined = {0};
@@ -63,6 +73,7 @@ static void only_packages_outside_of_the_set_are_added(void **unused)
         assert_non_null(strstr(buf_str(&joined.notes), cases[i].note));
         assert_int_equal(joined.notes.len > 0, *cases[i].note != '\0');
         assert_int_equal(joined.adds, cases[i].adds);
+        assert_string_equal(buf_str(&joined.ignored), cases[i].ignored);
     }
 }
 

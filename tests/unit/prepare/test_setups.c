@@ -35,8 +35,7 @@ static bool is_one_in(unsigned count, const char *what) { return draw_for(what, 
 static void describe(const struct prepared *prepared)
 {
     static const char *const lists[] = {"full", "grouped", "extended"};
-    struct rules rules = rules_of_request(&world.req);
-    bool has_tools = rules_have(rules, RULE_PROJECT_TOOLS) && !world.req.grading;
+    bool has_tools = !world.req.grading;
     bool has_tox = has_tools && is_one_in(4, "tox") && !strstr(fake.args, "--tox=none");
     bool is_pinned = is_one_in(3, "pin");
     const char *date = strstr(fake.args, "--as-of=");
@@ -54,8 +53,7 @@ static void describe(const struct prepared *prepared)
                  "\"tox\": \"py\", \"setup\": {\"commands\": [\"a\"], \"is_of_tox\": true},");
     else if (!is_one_in(4, "required"))
         buf_puts(&json, "\"is_python_wish\": true,");
-    if (!has_tox && !date && !is_pinned && !world.req.grading &&
-        rules_have(rules, RULE_PYTHON_BY_WHEELS))
+    if (!has_tox && !date && !is_pinned && !world.req.grading)
         buf_puts(&json, "\"other_pythons\": [\"3.9\", \"3.14\"],");
     if (!is_pinned && is_one_in(2, "syntax"))
         buf_puts(&json, "\"may_need_newer\": true,");
@@ -101,9 +99,9 @@ static void count_imports(const char *setup)
     unsigned syntax = failed ? draw_for("syntax", setup, 3) : 0;
     owned_mem char *json = mem_printf(
         "{\"modules\": 5, \"imported\": %u, \"failed\": %u, \"error\": \"%sError: %s\\nmore\","
-        "\"has_syntax_error\": %s, \"is_syntax_error\": %s}",
+        "\"has_syntax_error\": %s, \"is_syntax_error\": %s, \"parsing_python\": %u}",
         5 - failed, failed, syntax == 2 ? "Syntax" : "Import", setup, syntax ? "true" : "false",
-        syntax == 2 ? "true" : "false");
+        syntax == 2 ? "true" : "false", syntax ? 12 + draw_for("parses", setup, 3) : 0);
     fake_end_job(draw_for("lost", setup, 30) ? BLAME_NONE : BLAME_CLUSTER, json);
 }
 
@@ -148,7 +146,7 @@ static struct prepared *prepare(const struct doc_plan *plan)
         {.python = "3.12"},
         {.python = "3.9",
          .choices = {.as_of = "2020-01-01", .todays_error = "x", .tox_failure = "y"}}};
-    unsigned rerun = world.req.switches.rules >= 2 ? draw_for("rerun", "", 16) : 2;
+    unsigned rerun = draw_for("rerun", "", 16);
     const struct prepare_spec spec = {.project = "p",
                                       .bundle_path = "bundle",
                                       .committed_s = is_one_in(4, "archive") ? 0 : 1720000000,
@@ -180,14 +178,12 @@ static void open_world(unsigned seed)
     world = (struct world){.seed = seed,
                            .dir = mem_printf("%s/setups-XXXXXX", tmp ? tmp : "/tmp"),
                            .base = event_base_new()};
-    unsigned rules = draw_for("rules", "", 7);
     world.req =
-        (struct doc_req){.switches.rules = rules,
-                         .created_ms = UINT64_C(1) << 41,
+        (struct doc_req){.created_ms = UINT64_C(1) << 41,
                          .options = {.has_strict_verdicts = is_one_in(8, "strict"),
                                      .has_strict_requirements = is_one_in(8, "all packages")},
                          .grading = is_one_in(10, "class") ? &grading : NULL,
-                         .pythons = {pythons, rules > 0 ? countof(pythons) : 0}};
+                         .pythons = {pythons, is_one_in(7, "no pythons") ? 0 : countof(pythons)}};
     fake = (struct fake){.refused = refused[draw_for("refused", "", countof(refused))]};
     assert_non_null(mkdtemp(world.dir));
     const struct prepare_config config = {.base = world.base,
@@ -234,6 +230,7 @@ static void expect_same_with_its_plan(const struct prepared *first)
 {
     const struct doc_plan plan = {.python = first->python,
                                   .requirements = first->requirements,
+                                  .recipe.list = list_number(first->list),
                                   .recipe.choices = prepare_choices(first)};
     unsigned installations = world.installations;
     struct prepared *second = prepare(&plan);

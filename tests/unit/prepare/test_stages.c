@@ -1,6 +1,5 @@
 /* The driver with the real stages, a real cache folder and fake operations. */
 #include "node/prepare/stage.h"
-#include "tests/lib/switches.h"
 #include "tests/unit/prepare/fakes.h"
 
 #include <setjmp.h>
@@ -124,8 +123,7 @@ static void open_world(const char *description, bool is_search)
     fake = (struct fake){0};
     world = (struct world){.dir = mem_printf("%s/stages-XXXXXX", tmp ? tmp : "/tmp"),
                            .base = event_base_new(),
-                           .req = {.switches.rules = DOC_RULES_RECIPES,
-                                   .created_ms = UINT64_C(1) << 41,
+                           .req = {.created_ms = UINT64_C(1) << 41,
                                    .services = service_find("redis"),
                                    .pythons = {pythons, countof(pythons)}},
                            .description = description,
@@ -386,7 +384,9 @@ static void test_a_plan_binds_groups_and_a_declared_build(void **state)
 {
     (void)state;
     static const enum order_row rows[] = {ORDER_ROW_packages, ORDER_ROW_install};
-    struct doc_plan plan = {.python = "3.11", .requirements = "all: ", .recipe.is_built = true};
+    struct doc_plan plan = {.python = "3.11",
+                            .requirements = "all: ",
+                            .recipe = {.list = list_number(LIST_GROUPED), .is_built = true}};
     open_world(AS_AUTHOR, false);
     world.plan = &plan;
     for (size_t i = 0; i < countof(rows); i++) {
@@ -705,7 +705,7 @@ static void open_with_plan(const char *description, struct doc_choices choices)
     static struct doc_plan plan = {.python = "3.11", .requirements = "full.txt: "};
     open_world(description, false);
     plan.services = world.req.services;
-    plan.recipe.choices = choices;
+    plan.recipe = (struct doc_recipe){.list = list_number(LIST_FULL), .choices = choices};
     world.plan = &plan;
     restart_node();
 }
@@ -734,9 +734,8 @@ static void test_a_plan_has_one_list(void **state)
     static const struct {
         struct doc_plan plan;
         const char *list;
-    } rows[] = {{{.python = "3.11", .requirements = "short.txt: in other words"}, "short"},
+    } rows[] = {{{.python = "3.11", .requirements = "reworded", .recipe.list = 5}, "short"},
                 {{.python = "3.11", .requirements = "reworded", .recipe.list = 4}, "full"},
-                {{.python = "3.11", .requirements = "other.txt: "}, NULL},
                 {{.python = "3.11", .requirements = "full.txt: ", .recipe.list = 3}, NULL}};
     for (size_t i = 0; i < countof(rows); i++) {
         struct doc_plan plan = rows[i].plan;
@@ -750,6 +749,22 @@ static void test_a_plan_has_one_list(void **state)
                    rows[i].list ? "injected" : "does not find the list");
         close_world();
     }
+}
+
+/* Releases before 0.6.0 have stored such plans. */
+static void test_a_plan_without_the_number_of_its_list_binds_only_the_python(void **state)
+{
+    (void)state;
+    const struct doc_plan plan = {.python = "3.12",
+                                  .requirements = "extra test: pyproject.toml",
+                                  .services = service_find("redis")};
+    open_world(SET_UP("true"), false);
+    world.plan = &plan;
+    restart_node();
+    end_packages("full", "3.12.1", BLAME_NONE, "");
+    expect_end(BLAME_NONE, "");
+    assert_true(prepare_fits_plan(world.prepared, &plan));
+    close_world();
 }
 
 static void test_tools_are_asked_again_for_another_python(void **state)
@@ -771,8 +786,10 @@ static void test_tools_are_asked_again_for_another_python(void **state)
 static void test_a_plan_binds_nodes_with_and_without_uv(void **state)
 {
     (void)state;
-    struct doc_plan plan = {
-        .python = "3.11", .requirements = "full.txt: ", .services = service_find("redis")};
+    struct doc_plan plan = {.python = "3.11",
+                            .requirements = "full.txt: ",
+                            .services = service_find("redis"),
+                            .recipe.list = list_number(LIST_FULL)};
     open_world(PROJECT(""), false);
     world.asking = ASKING("uv");
     expect_answers("uv-1 {\"error\":\"the node does not have uv\"}\n");
@@ -802,19 +819,17 @@ static void test_a_failed_build_without_tools(void **state)
     (void)state;
     static const struct doc_plan with = {0}, without = {.lacks_tools = "gcc"};
     static const struct {
-        uint32_t version, tools_of_mesh;
+        uint32_t tools_of_mesh;
         const struct doc_plan *plan;
         enum blame blame;
-    } rows[] = {{DOC_VERSION, 0, NULL, BLAME_NONE},
-                {DOC_VERSION, 0, &without, BLAME_NONE},
-                {DOC_VERSION, 0, &with, BLAME_CLUSTER},
-                {DOC_VERSION, SERVICE_BUILD_TOOLS, NULL, BLAME_CLUSTER},
-                {0, SERVICE_BUILD_TOOLS, NULL, BLAME_NONE}};
+    } rows[] = {{0, NULL, BLAME_NONE},
+                {0, &without, BLAME_NONE},
+                {0, &with, BLAME_CLUSTER},
+                {SERVICE_BUILD_TOOLS, NULL, BLAME_CLUSTER}};
     for (size_t i = 0; i < countof(rows); i++) {
         open_world(PROJECT(""), false);
         assert_false(run_to(ORDER_ROWS));
         fake.lacks_tools = true;
-        world.req.switches.version = rows[i].version;
         world.req.services |= rows[i].tools_of_mesh;
         world.plan = rows[i].plan;
         restart_node();
@@ -823,9 +838,8 @@ static void test_a_failed_build_without_tools(void **state)
         assert_false(run_to(ORDER_ROWS));
         assert_int_equal(world.prepared->setup.blame, rows[i].blame);
         assert_true(has_note("the node lacks gcc"));
-        assert_int_equal(world.prepared->lacks_tools != NULL, rows[i].version != 0);
-        assert_int_equal(world.prepared->services & SERVICE_BUILD_TOOLS,
-                         rows[i].version ? rows[i].tools_of_mesh : 0);
+        assert_non_null(world.prepared->lacks_tools);
+        assert_int_equal(world.prepared->services & SERVICE_BUILD_TOOLS, rows[i].tools_of_mesh);
         close_world();
     }
 }
@@ -857,6 +871,7 @@ int main(void)
         cmocka_unit_test(test_only_the_projects_fault_gives_up_tox),
         cmocka_unit_test(test_a_plan_binds_the_choice_of_tox),
         cmocka_unit_test(test_a_plan_has_one_list),
+        cmocka_unit_test(test_a_plan_without_the_number_of_its_list_binds_only_the_python),
         cmocka_unit_test(test_a_failed_build_without_tools),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

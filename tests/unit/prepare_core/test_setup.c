@@ -1,7 +1,6 @@
 #include "node/doc/arena.h"
 #include "node/prepare/setup.h"
 #include "node/score/as_of.h"
-#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,8 +11,7 @@
 #define AUGUST_2020_S 1596844799 /* the last second of 2020-08-07 */
 #define YEAR_S        (365 * 24 * 3600)
 
-static const struct doc_req a_year_later = {.switches.rules = DOC_RULES_ORIGINS,
-                                            .created_ms =
+static const struct doc_req a_year_later = {.created_ms =
                                                 (AUGUST_2020_S + YEAR_S + 1) * UINT64_C(1000)};
 
 static struct setup_search search;
@@ -44,6 +42,7 @@ static struct setup_report with_syntax_error(void)
 {
     struct setup_report report = importing(1, 3);
     report.imports.is_syntax_error = report.imports.has_syntax_error = true;
+    report.imports.parsing_python = 13;
     report.newer_pythons = 7 << 12;
     return report;
 }
@@ -66,13 +65,14 @@ static void only_an_old_commit_in_default_mode_gets_a_date(void **unused)
 {
     (void)unused;
     const uint32_t not_old[] = {AUGUST_2020_S + 1, UINT32_MAX, 0};
-    struct doc_req others[] = {a_year_later, a_year_later, a_year_later};
-    others[0].switches.rules = DOC_RULES;
-    others[1].options.has_strict_verdicts = true;
-    others[2].grading = &(struct doc_grading){.module_count = 1};
+    struct doc_req others[] = {a_year_later, a_year_later};
+    others[0].options.has_strict_verdicts = true;
+    others[1].grading = &(struct doc_grading){.module_count = 1};
     for (size_t i = 0; i < 3; i++) {
         begin(a_year_later, not_old[i]);
         expect(importing(0, 4), SETUP_ACCEPT);
+    }
+    for (size_t i = 0; i < 2; i++) {
         begin(others[i], AUGUST_2020_S);
         expect(importing(0, 4), SETUP_ACCEPT);
     }
@@ -137,29 +137,31 @@ static void a_lock_gets_advice_only_if_another_python_could_help(void **unused)
         req.pythons = (struct doc_words){(const char *const[]){"3.12", "3.9"}, cases[i].pythons};
         report.is_locked = true;
         report.imports.may_need_older_python = as_of_could_help(cases[i].error, NULL, true);
+        req.options.has_own_command = true;
         begin(req, AUGUST_2020_S);
         expect(report, SETUP_ACCEPT);
         assert_int_equal(has_note("try --as-of"), cases[i].is_suggested);
         assert_false(has_note("[try-date]"));
-        req.switches.rules = DOC_RULES_WHOLE_JOB;
+        req.options.has_own_command = false;
         begin(req, AUGUST_2020_S);
         expect(report, SETUP_ACCEPT);
         assert_int_equal(has_note("[try-date]"), cases[i].is_suggested);
     }
 }
 
-static void a_syntax_error_gets_the_python_of_the_commit(void **unused)
+static void a_syntax_error_gets_the_python_that_accepts_the_code(void **unused)
 {
     (void)unused;
-    const uint32_t times[] = {AUGUST_2020_S, AUGUST_2020_S + 5 * YEAR_S, 0};
-    const char *const versions[] = {"3.12", "3.13", "3.14"};
-    for (size_t i = 0; i < 3; i++) {
-        begin(a_year_later, times[i]);
-        expect(with_syntax_error(), SETUP_TRY_ANEW);
-        assert_string_equal(search.current->setup.python, versions[i]);
-        expect(importing(0, 4), SETUP_TRY_ANEW);
-        assert_null(search.current->base);
-    }
+    struct setup_report report = with_syntax_error();
+    begin(a_year_later, AUGUST_2020_S);
+    expect(report, SETUP_TRY_ANEW);
+    assert_string_equal(search.current->setup.python, "3.13");
+    expect(importing(0, 4), SETUP_TRY_ANEW);
+    assert_null(search.current->base);
+
+    report.imports.parsing_python = 0;
+    begin(a_year_later, AUGUST_2020_S);
+    expect(report, SETUP_ACCEPT);
 }
 
 static void strict_mode_passes_over_optional_lists_only(void **unused)
@@ -192,7 +194,7 @@ int main(void)
         cmocka_unit_test(skips_are_no_help),
         cmocka_unit_test(another_python_leaves_the_retry_by_date),
         cmocka_unit_test(a_lock_gets_advice_only_if_another_python_could_help),
-        cmocka_unit_test(a_syntax_error_gets_the_python_of_the_commit),
+        cmocka_unit_test(a_syntax_error_gets_the_python_that_accepts_the_code),
         cmocka_unit_test(strict_mode_passes_over_optional_lists_only),
         cmocka_unit_test(a_plan_decides),
     };
