@@ -57,7 +57,6 @@ static enum stage_result start_step(struct prepare_work *work, const char *step,
     owned_json *task = json_loads(work->self.describe.migration, 0, NULL);
     json_object_set_new(task, "step", json_string(step));
     json_object_set(task, "records", records ? records : json_null());
-    json_object_set_new(task, "needs_inputs", json_false());
     json_object_set_new(task, "title", json_string(TITLE));
     json_object_set_new(task, "bytes_max",
                         json_integer((json_int_t)work->host->config.limits.tmp_bytes));

@@ -296,7 +296,6 @@ void ini_put_row(struct json_out *json, const struct ini_row *row)
         setting_type(row->setting) == TYPE_SECTION ? setting_key(row->setting) : "[testmesh]";
     owned_mem char *section = mem_strndup(title + 1, strlen(title) - 2);
     owned_mem char *mistake = setting_explain_invalid(row->setting, row->text);
-    owned_mem char *rule = setting_find_rule(row->setting, row->text);
     char date[SETTING_DATE_TEXT];
     bool is_date = setting_type(row->setting) == TYPE_DATE && setting_read_date(row->text, date);
     json_out_open_array(json);
@@ -306,7 +305,6 @@ void ini_put_row(struct json_out *json, const struct ini_row *row)
     json_out_uint(json, row->line);
     json_out_str(json, row->text);
     json_out_str(json, mistake);
-    json_out_str(json, rule);
     json_out_bool(json, setting_has_source(row->setting, FROM_PROJECT));
     json_out_close_array(json);
 }

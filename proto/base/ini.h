@@ -57,7 +57,7 @@ void ini_read_all(const char *text, ini_row_fn *fn, void *arg);
 /* Whether the text has the section, even an empty one. Ignores letter case and mistakes. */
 bool ini_has_section(const char *text, const char *name);
 
-/* Appends [section, key, value, line, text, mistake, rule, is_for_project] to an open JSON array,
+/* Appends [section, key, value, line, text, mistake, is_for_project] to an open JSON array,
  * as describe_settings.py explains. The section's name and a date get their normal form. Lines that
  * cannot be parsed and the rows of unknown sections are left out. */
 void ini_put_row(struct json_out *json, const struct ini_row *row);

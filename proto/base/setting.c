@@ -81,13 +81,6 @@ bool setting_has_source(enum setting setting, enum setting_source source)
     return false;
 }
 
-char *setting_find_rule(enum setting setting, const char *text)
-{
-    (void)setting;
-    (void)text;
-    return NULL;
-}
-
 char *setting_explain_unknown(const char *name, const char *extra_keys)
 {
     assert(setting_find("", name) == SETTING_UNKNOWN_KEY);

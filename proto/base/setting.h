@@ -89,9 +89,6 @@ enum setting_type setting_type(enum setting setting);
 /* Whether the source has an effect in any mode. False for a line that is no setting. */
 bool setting_has_source(enum setting setting, enum setting_source source);
 
-/* Returns NULL, for the unused column of ini_put_row(). */
-char *setting_find_rule(enum setting setting, const char *text);
-
 /* Returns an owned message about an unknown key of [testmesh], which suggests the nearest known
  * key. `extra_keys` has further known keys, each after a space; if `name` is one of them, returns
  * NULL. */

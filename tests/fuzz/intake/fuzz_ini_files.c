@@ -18,10 +18,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     int last = 0;
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const char *section = NULL, *key = NULL, *value = NULL, *quoted = NULL;
-        json_t *mistake = NULL, *rule = NULL;
+        json_t *mistake = NULL;
         int line = 0, is_for_project = 0;
-        int rc = json_unpack(json_array_get(rows, i), "[sssisoob!]", &section, &key, &value, &line,
-                             &quoted, &mistake, &rule, &is_for_project);
+        int rc = json_unpack(json_array_get(rows, i), "[sssisob!]", &section, &key, &value, &line,
+                             &quoted, &mistake, &is_for_project);
         assert(rc == 0 && *section != '\0' && *key != '\0' && line > last);
         last = line;
     }
