@@ -17,8 +17,7 @@
  *   measured one of the same estimate; one that was lost goes before all. If it is worth a share
  *   of what is left, or was lost, it goes alone.
  * - else with it others of its project, in the plan's order, as many as session.h says. They run
- *   one after the other; if the session has to make way for others, the rest comes back. (A node of the first release
- *   has no sessions, and gets one module for each slot.)
+ *   one after the other; if the session has to make way for others, the rest comes back.
  *   Such a session has only one part of each dealt file.
  * - a module that is wanted first goes before all but lost ones. If its project is divided, its
  *   session has no other modules before it than such ones. This may cost a session, so the wish
@@ -174,8 +173,7 @@ struct queue_load {
     uint64_t pythons; /* a bit for each minor version; 0: not known */
     uint32_t services; /* a bit for each; known with `pythons` */
     bool is_draining;
-    bool is_sick;      /* has no slots, and has lost the projects that it had ready */
-    bool has_sessions; /* runs several modules in one slot */
+    bool is_sick; /* has no slots, and has lost the projects that it had ready */
 };
 
 enum queue_loss {

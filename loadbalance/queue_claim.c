@@ -257,15 +257,13 @@ static bool give_slot(struct grant *grant)
     if (task->bond)
         return give_bond(grant, project, task->bond);
     /* A module that was lost keeps away from the others, also in a run from the start. */
-    bool is_from_start = queue_order_of(project, task) == WORK_FROM_START && task->losses == 0 &&
-                         grant->peer->load.has_sessions;
-    if (is_from_start) {
+    if (queue_order_of(project, task) == WORK_FROM_START && task->losses == 0) {
         if (grant->given > 0 && grant->given + project->waiting >= QUEUE_ASSIGN_MAX)
             return false; /* the next claim gets all of it */
         give_session(grant, project, m, UINT32_MAX, 0);
         return true;
     }
-    if (grant->peer->load.has_sessions && task->losses == 0) {
+    if (task->losses == 0) {
         double pace = queue_pace(grant->self, project, grant->eval, grant->now_ms);
         uint32_t least_ms = queue_least_ms(project);
         uint32_t share_ms = share_of(grant, project, task, pace);
@@ -297,8 +295,6 @@ static bool take_over(struct grant *grant)
     struct queue_tail tail = queue_tail_find(grant->self, grant->eval, grant->link, grant->now_ms);
     if (tail.count == 0)
         return false;
-    for (; tail.count > 1 && !grant->peer->load.has_sessions; tail.count--)
-        tail.first = tail.first->next;
     uint32_t p = tail.first->work.p;
     owned_mem uint32_t *modules = mem_new_array(tail.count, sizeof *modules);
     queue_cancel(tail.first, tail.count, grant->out);

@@ -45,8 +45,7 @@ bool queue_peer_fits(const struct queue_peer *self, const struct queue_project *
            queue_needs_are_met(project->needs, self->load.pythons, self->load.services);
 }
 
-/* A node that announces no Python is of an earlier release, and may never ask for this work. A
- * chore that may have killed nodes is not given to a second node (may_help()). */
+/* A chore that may have killed nodes is not given to a second node (may_help()). */
 bool queue_has_other(const struct queue_eval *eval, const struct queue_project *project,
                      uint64_t but)
 {

@@ -151,20 +151,6 @@ void node_on_leave_wanted(void *arg, bool must_verify)
     self->hand_over = host_hand_over(self->host);
 }
 
-/* The modules that run here are finished first. */
-static void refuse_older_node(struct node *self)
-{
-    struct swim_view older;
-    if (self->is_draining || !host_find_before_workers(self->host, &older))
-        return;
-    self->exit_code = EXIT_CONFIG;
-    fprintf(stderr,
-            "testmesh node: the node %s (%s) runs an older release, which knows no workers: "
-            "upgrade it, or start this node without --worker\n",
-            older.member.name, older.member.address);
-    drain(self, "older-node");
-}
-
 static void leave_if_idle(struct node *self)
 {
     struct mesh_load load = host_load(self->host);
@@ -177,9 +163,11 @@ static void leave_if_idle(struct node *self)
     if (self->is_draining || limit_ms == 0 || now_ms - self->busy_ms < limit_ms)
         return;
     if (!self->has_joined) {
+        const char *upgrade = host_upgrade_advice(self->host);
         self->exit_code = EXIT_TRY_AGAIN;
-        fprintf(stderr, "testmesh node: no full node has answered: check --join, --key-file and "
-                        "--cluster\n");
+        fprintf(stderr, "testmesh node: %s\n",
+                upgrade ? upgrade
+                        : "no full node has answered: check --join, --key-file and --cluster");
     }
     drain(self, "idle");
 }
@@ -221,10 +209,8 @@ static void on_store_check(evutil_socket_t fd, short what, void *arg)
     const char *why = NULL;
     if (self->must_verify && !self->is_leaving)
         extend_drain(self);
-    if (self->options.worker) {
-        refuse_older_node(self);
+    if (self->options.worker)
         leave_if_idle(self);
-    }
     if (host_count_full(self->host) <= 1) /* with peers, the mesh says when all of them were asked */
         repair_step(&self->repair, self->store);
     if (self->is_draining || store_writable(self->store, &why))

@@ -10,7 +10,7 @@
 #define DIGITS(macro) QUOTED(macro)
 
 #define FORMAT_LINE   "data format " DIGITS(DATA_FORMAT) "\n"
-#define PROTOCOL_LINE "protocol " DIGITS(WIRE_VERSION_MIN) " to " DIGITS(WIRE_VERSION_MAX) "\n"
+#define PROTOCOL_LINE "protocol " DIGITS(WIRE_VERSION) "\n"
 #ifdef TESTMESH_COMMIT
 #define COMMIT_LINE "commit " TESTMESH_COMMIT "\n"
 #else

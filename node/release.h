@@ -2,7 +2,7 @@
 #ifndef NODE_RELEASE_H
 #define NODE_RELEASE_H
 
-/* Returns static lines: the version, the data format, the protocol versions and, if the build knows
+/* Returns static lines: the version, the data format, the protocol version and, if the build knows
  * it, the commit. Scripts read the first line, "testmesh 0.9.0". */
 const char *release_describe(void);
 

@@ -309,6 +309,26 @@ static void check_disk(const struct doctor_options *self, struct finding *out)
         find(out, POOR, "free some space: environments and results need 2 GiB or more");
 }
 
+/* The node's own advice covers its peers, but a node of an older release gives none. */
+static void check_release(struct http_client *http, struct finding *out)
+{
+    struct err err = ERR_INIT;
+    owned_answer answer = {0};
+    struct http_request request = {.path = "/ping", .timeout_ms = 3000};
+    if (http_send(http, &request, &answer, &err) != 0)
+        return;
+    owned_json *ping = json_in_parse(buf_str(&answer.body), answer.body.len, NULL);
+    const char *version = json_in_str(ping, "version", TESTMESH_VERSION);
+    if (strverscmp(version, TESTMESH_VERSION) < 0) {
+        buf_puts(&out->found, ", but runs the older release ");
+        text_safe(version, 40, &out->found);
+        find(out, POOR, "To upgrade: stop all nodes, install, start all.");
+    } else if (json_in_str(ping, "advice", NULL) != NULL) {
+        buf_puts(&out->found, ", but other nodes of its mesh run another release");
+        find(out, POOR, "To finish the upgrade: stop all nodes, install, start all.");
+    }
+}
+
 static void check_node(const struct doctor_options *self, struct finding *out)
 {
     struct err err = ERR_INIT;
@@ -321,6 +341,8 @@ static void check_node(const struct doctor_options *self, struct finding *out)
             buf_printf(&out->found, ", but not as a healthy node (status %ld)", answer.status);
         find(out, answer.status == 200 ? GOOD : POOR,
              answer.status == 200 ? NULL : "another program may use this port");
+        if (answer.status == 200)
+            check_release(http, out);
         return;
     }
     text_safe(err.text, 200, &out->found);

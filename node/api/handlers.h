@@ -26,6 +26,8 @@ http_handler_fn network_openapi, network_problem, network_home;
 http_handler_fn stats_show;
 /* Writes "load", the sums over all live nodes. */
 void stats_put_load(struct json_out *out, const struct backend *backend);
+/* Writes "advice" while a living member runs another release. */
+void stats_put_upgrade(struct json_out *out, const struct backend *backend);
 
 /* page.c: the web pages and their assets. The first two functions create and free `self->pages`. */
 void page_open(struct backend *self);

@@ -194,13 +194,11 @@ static void put_peer(struct json_out *out, const struct backend *self, const str
     if (load) {
         json_out_key_uint(out, "free", load->free_slots);
         json_out_key_uint(out, "waiting", load->queued);
-        if (view->version >= WIRE_VERSION_RUNNING)
-            json_out_key_uint(out, "running", load->running);
+        json_out_key_uint(out, "running", load->running);
     }
     json_out_close_object(out);
 }
 
-/* Nothing for a node of an earlier release. */
 static void put_tools(struct json_out *out, const struct wire_caps *caps)
 {
     const char tier[2] = {(char)(caps->tier & 0x7f), '\0'};
@@ -240,7 +238,6 @@ static void put_tools(struct json_out *out, const struct wire_caps *caps)
     json_out_close_object(out);
 }
 
-/* Both are unknown for a node before version 0.2.0. */
 static void put_release_and_disk(struct json_out *out, const struct wire_caps *caps)
 {
     owned_mem char *release = mem_printf("%u.%u.%u", caps->release / 1000000,
@@ -314,7 +311,7 @@ static void put_node(struct json_out *out, const struct backend *self, const str
     json_out_key_str(out, "name", view->member.name);
     json_out_key_str(out, "id", id_node_hex(&view->member.node, nid));
     json_out_key_uint(out, "generation", view->member.gen);
-    json_out_key_uint(out, "protocol", view->member.pv.max);
+    json_out_key_uint(out, "protocol", view->member.version);
     json_out_key_str(out, "role", wire_member_is_worker(&view->member) ? "worker" : "full");
     json_out_key_str(out, "state", node_list_state(self, view));
     if (view->state_since_ms)
@@ -351,13 +348,12 @@ void network_ping(struct http_exchange *x, void *arg)
     struct backend *self = arg;
     owned_buf text = BUF_INIT;
     struct json_out out;
-    struct swim_view older;
     begin(&out, &text);
     json_out_key_str(&out, "status", "ok");
     json_out_key_str(&out, "address", self->config.address);
     json_out_key_str(&out, "version", self->config.facts.version);
-    json_out_key_bool(&out, "safe_retries",
-                      !host_find_older(self->config.host, DOC_VERSION_KEYS, &older));
+    json_out_key_bool(&out, "safe_retries", true);
+    stats_put_upgrade(&out, self);
     answer(x, &out);
 }
 

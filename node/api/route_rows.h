@@ -23,7 +23,7 @@
 #define FILES(fn, fields) CALL(fn), FORM(fields, 0) /* the limit is --upload-max */
 #define SMALL             (16 << 10)                /* a `max` for a few fields */
 
-/* A preview has its own path, because an older node would ignore a query and apply the edit. */
+/* A preview has its own path, so that a mistyped query cannot apply the edit. */
 #define DRY_RUN .is_dry_run = true
 
 /* By default, a request waits until a node that has just started has caught up with its peers. */

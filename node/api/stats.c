@@ -12,13 +12,12 @@ struct stats {
     bool has_ids;
 };
 
-/* Returns NULL if the node has not reported its load, or if its release reports only a part. */
+/* Returns NULL if the node has not reported its load, or runs another release. */
 static const struct wire_load *find_load(const struct backend *backend,
                                          const struct listed_node *node)
 {
-    return node->view.version >= WIRE_VERSION_RUNNING
-               ? swim_load(host_members(backend->config.host), node->id)
-               : NULL;
+    return node->view.is_compatible ? swim_load(host_members(backend->config.host), node->id)
+                                    : NULL;
 }
 
 static void put_if_known(struct json_out *out, const char *key, bool is_known, uint64_t value)
@@ -51,6 +50,13 @@ void stats_put_load(struct json_out *out, const struct backend *backend)
     put_if_known(out, "preparing", known == live.count, preparing);
     json_out_key_uint(out, "slots", slots);
     json_out_close_object(out);
+}
+
+void stats_put_upgrade(struct json_out *out, const struct backend *backend)
+{
+    const char *advice = host_upgrade_advice(backend->config.host);
+    if (advice)
+        json_out_key_str(out, "advice", advice);
 }
 
 static const struct totals_node *find_share(const struct totals *totals, uint64_t node)
@@ -114,6 +120,7 @@ static void put_stats(void *arg, const struct totals *totals)
     stats_put_load(out, self->backend);
     put_nodes(self, "nodes", &live, totals);
     put_nodes(self, "down", &dead, totals);
+    stats_put_upgrade(out, self->backend);
     json_out_close_object(out);
 }
 

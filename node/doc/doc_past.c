@@ -20,8 +20,7 @@ bool doc_would_expire(const struct doc *doc, const struct delta *delta)
 
 void doc_purge(uint64_t id, struct delta *out)
 {
-    static const struct doc_past purged = {
-        .digest = DOC_PURGED, .version = DOC_VERSION_PAST, .summary = ""};
+    static const struct doc_past purged = {.digest = DOC_PURGED, .summary = ""};
     *out = (struct delta){.id = id, .past = &purged};
 }
 

@@ -26,8 +26,7 @@ struct doc;
 struct doc_past {
     uint64_t digest; /* the document's digest when it expired, or DOC_PURGED */
     uint64_t created_ms;
-    /* the protocol version that the document needed; DOC_VERSION_PAST if purged */
-    unsigned version;
+    unsigned version;    /* unused: a stored key, which is 0 in new tombstones */
     const char *summary; /* the store's encoded summary of the evaluation, or "" */
 };
 

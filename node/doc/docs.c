@@ -7,21 +7,14 @@ unsigned docs_bucket(uint64_t id)
     return (unsigned)((id * UINT64_C(0x9e3779b97f4a7c15)) >> 56) % DOCS_BUCKETS;
 }
 
-void docs_count(struct docs_digests *self, uint64_t id, unsigned version, uint64_t digest)
+void docs_count(struct docs_digests *self, uint64_t id, uint64_t digest)
 {
-    for (unsigned i = version; i <= DOC_VERSION; i++)
-        self->known[i - 1][docs_bucket(id)] ^= digest;
+    self->buckets[docs_bucket(id)] ^= digest;
 }
 
-bool docs_is_known_to(const struct docs *self, uint64_t id, unsigned version)
+uint64_t docs_root(const struct docs *self)
 {
-    struct docs_info info;
-    return !self->info(self->arg, id, &info) || info.version <= (version ? version : 1);
-}
-
-uint64_t docs_root(const struct docs *self, unsigned version)
-{
-    const uint64_t *buckets = self->buckets(self->arg, version);
+    const uint64_t *buckets = self->buckets(self->arg);
     uint64_t root = 0;
     for (size_t i = 0; i < DOCS_BUCKETS; i++)
         root ^= buckets[i];

@@ -29,7 +29,6 @@ struct docs_info {
     bool is_past;        /* it takes nothing in (doc_past.h) */
     bool is_gone;        /* only its past is here */
     bool is_kept;        /* its files are never evicted (entry_is_kept()) */
-    unsigned version;    /* doc_version() */
 };
 
 /* The part of a document that this node may have lost to a damaged disk, from least to most. */
@@ -61,9 +60,8 @@ struct docs {
     /* A shortcut for each(), which may skip documents outside the family of `id`. May be NULL. */
     void (*each_of_family)(void *arg, uint64_t id, docs_info_fn *fn, void *fn_arg);
 
-    /* The digests of the DOCS_BUCKETS buckets, over the documents that a version of the protocol
-     * knows, 1 … DOC_VERSION; borrowed until the end of the step. */
-    const uint64_t *(*buckets)(void *arg, unsigned version);
+    /* The digests of the DOCS_BUCKETS buckets; borrowed until the end of the step. */
+    const uint64_t *(*buckets)(void *arg);
 
     bool (*has_blob)(void *arg, const struct hash *blob);
 
@@ -89,29 +87,22 @@ unsigned docs_bucket(uint64_t id);
 
 /* The digests that docs.buckets() gives, for who keeps documents. */
 struct docs_digests {
-    uint64_t known[DOC_VERSION][DOCS_BUCKETS]; /* [0]: by version 1 */
+    uint64_t buckets[DOCS_BUCKETS];
 };
 
 /* Adds a document's digest, or takes it out again. */
-void docs_count(struct docs_digests *self, uint64_t id, unsigned version, uint64_t digest);
+void docs_count(struct docs_digests *self, uint64_t id, uint64_t digest);
 
 /* The xor of the buckets. Its low 32 bits are `shash` in datagrams. */
-uint64_t docs_root(const struct docs *self, unsigned version);
-
-/* Says whether a node that speaks `version` (0: 1) may hear of the document; one that is not here
- * it may. */
-bool docs_is_known_to(const struct docs *self, uint64_t id, unsigned version);
+uint64_t docs_root(const struct docs *self);
 
 /* Lists the documents with the id_family() of `id`, except those that are gone, in an owned array.
  * Returns how many there are. */
 size_t docs_find_family(const struct docs *self, uint64_t id, uint64_t **out_owned);
 
-/* Returns the number by which rendezvous hashing chooses the nodes for a document of `version`.
- * All evaluations of one Idempotency-Key get the same nodes. */
-static inline uint64_t docs_placement(uint64_t id, unsigned version)
-{
-    return version >= DOC_VERSION_KEYS ? id_family(id) : id;
-}
+/* Returns the number by which rendezvous hashing chooses the nodes for a document. All evaluations
+ * of one Idempotency-Key get the same nodes. */
+static inline uint64_t docs_placement(uint64_t id) { return id_family(id); }
 
 /* Says whether a node that leads the evaluation could need the repositories' secret: something is
  * not cloned, a bundle is not here, or the present owner has not said that it goes on from these

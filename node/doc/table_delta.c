@@ -149,14 +149,6 @@ static void copy_summary(void *self, struct arena *arena)
     past->summary = arena_text(arena, past->summary, DOC_PAST_TEXT_MAX);
 }
 
-static void replace_unknown_version(void *self, struct take *in)
-{
-    struct doc_past *past = self;
-    (void)in;
-    if (past->version == 0 || past->version > DOC_VERSION)
-        past->version = DOC_VERSION;
-}
-
 #define FIELD_STRUCT struct doc_past
 static const struct field doc_past_rows[] = {
     {"digest", FIELD_HEX(digest)},
@@ -164,7 +156,7 @@ static const struct field doc_past_rows[] = {
     {"version", FIELD_UINT(version, UINT8_MAX), .flags = FIELD_ALWAYS},
     {FIELD_CUSTOM(.write = write_summary, .read = read_summary, .copy = copy_summary)},
 };
-FIELD_TABLE(doc_past, .after_read = replace_unknown_version);
+FIELD_TABLE(doc_past);
 #undef FIELD_STRUCT
 
 /* ---- the delta ------------------------------------------------------------------------------- */

@@ -47,7 +47,7 @@ static size_t list_peers(const struct parcels *self, uint64_t name, uint64_t out
     for (size_t i = 0; i < swim_count(swim); i++) {
         struct swim_view view;
         swim_at(swim, i, &view);
-        if (!host_peer_serves(&view, WIRE_FEATURE_PARCELS))
+        if (!host_peer_is_ready(&view))
             continue;
         uint64_t node = id_node_short(&view.member.node);
         for (size_t at = 0; at < count; at++) {

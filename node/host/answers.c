@@ -80,13 +80,13 @@ void host_note(struct host *self, const struct delta *delta, host_note_fn *done,
              (struct mesh_event){.kind = MESH_NOTE, .token = waiter->token, .delta = delta});
 }
 
-static void explain(struct err *err, const char *reason);
+static void explain(const struct host *self, struct err *err, const char *reason);
 
 void host_edit(struct host *self, const struct mesh_edit *edit, host_edit_fn *done, void *arg)
 {
     if (self->is_gone) {
         struct err err = ERR_INIT;
-        explain(&err, "store-not-writable");
+        explain(self, &err, "store-not-writable");
         done(arg, &err, NULL);
         return;
     }
@@ -134,7 +134,7 @@ static struct answer *add_answer(struct host *self)
 }
 
 /* The words for people; problems.tbl has the rest. */
-static void explain(struct err *err, const char *reason)
+static void explain(const struct host *self, struct err *err, const char *reason)
 {
     static const char *const texts[][2] = {
         {"too-few-replicas",
@@ -153,9 +153,12 @@ static void explain(struct err *err, const char *reason)
                    "this Idempotency-Key belongs to another request");
         return;
     }
+    const char *upgrade =
+        strcmp(reason, "too-few-replicas") == 0 ? host_upgrade_advice(self) : NULL;
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         if (strcmp(texts[i][0], reason) == 0)
-            err_refuse(err, ERR_UNAVAILABLE, texts[i][0], "%s", texts[i][1]);
+            err_refuse(err, ERR_UNAVAILABLE, texts[i][0], "%s%s%s", texts[i][1],
+                       upgrade ? ". " : "", upgrade ? upgrade : "");
 }
 
 void host_note_answer(struct host *self, const struct mesh_effect *effect)
@@ -172,7 +175,7 @@ void host_note_answer(struct host *self, const struct mesh_effect *effect)
     answer->stale_ms = effect->stale_ms;
     answer->lacks_copy = effect->lacks_copy;
     if (effect->reason)
-        explain(&answer->err, effect->reason);
+        explain(self, &answer->err, effect->reason);
 }
 
 void host_tell_refreshed(struct host *self)
@@ -199,9 +202,9 @@ void host_answer_alone(struct host *self)
         answer->eval = waiter->eval;
         answer->stale_ms = clock_mono_ms() - self->left_ms;
         if (waiter->kind == WAITER_SUBMIT)
-            explain(&answer->err, "draining");
+            explain(self, &answer->err, "draining");
         else if (waiter->kind == WAITER_EDIT)
-            explain(&answer->err, "edit-unconfirmed");
+            explain(self, &answer->err, "edit-unconfirmed");
     }
     host_tell_answers(self);
 }

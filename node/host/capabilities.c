@@ -117,23 +117,16 @@ size_t host_count_full(const struct host *self)
     return count;
 }
 
-/* Finds a live member whose protocol version predates workers. */
-bool host_find_before_workers(const struct host *self, struct swim_view *out)
+const char *host_upgrade_advice(const struct host *self)
 {
     const struct swim *swim = host_members(self);
     for (size_t i = 0; i < swim_count(swim); i++) {
-        swim_at(swim, i, out);
-        if (out->member.st == WIRE_STATE_ALIVE && out->member.pv.max < WIRE_VERSION_WORKERS)
-            return true;
+        struct swim_view view;
+        swim_at(swim, i, &view);
+        if (view.member.st <= WIRE_STATE_SUSPECT && !view.is_compatible)
+            return HOST_UPGRADE_ADVICE;
     }
-    return false;
-}
-
-/* A worker announces only protocol versions that know workers. Older nodes would make it a replica;
- * with no version in common, they give it nothing. */
-struct wire_versions host_own_versions(const struct host *self)
-{
-    return self->config.is_worker ? WIRE_WORKER_VERSIONS : WIRE_VERSIONS;
+    return NULL;
 }
 
 uint32_t host_find_services(const struct host *self)

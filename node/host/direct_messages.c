@@ -15,11 +15,17 @@ void host_on_talk(struct host *self, enum host_topic topic, const struct host_ta
     self->talk_arg[topic] = arg;
 }
 
-bool host_peer_serves(const struct swim_view *view, enum wire_feature feature)
+bool host_peer_is_ready(const struct swim_view *view)
 {
     const struct wire_member *member = &view->member;
     return !view->is_self && view->is_compatible && member->st == WIRE_STATE_ALIVE &&
-           (member->feat & feature) && !(member->flags & WIRE_FLAG_DRAINING);
+           !(member->flags & WIRE_FLAG_DRAINING);
+}
+
+bool host_peer_serves(const struct swim_view *view, enum wire_feature feature)
+{
+    (void)feature;
+    return host_peer_is_ready(view) && !wire_member_is_worker(&view->member);
 }
 
 /* Dispatches a received message. Returns false if it is for the mesh's state machine instead. */

@@ -101,18 +101,12 @@ static bool member_is_there(const struct swim_view *view)
     return view->member.st == WIRE_STATE_ALIVE || view->member.st == WIRE_STATE_SUSPECT;
 }
 
-/* The same is said on the other side: whoever reads either log knows which node is to be upgraded.
- */
-static void say_incompatible(const struct wire_member *member, struct wire_versions ours)
+static void say_incompatible(const struct wire_member *member)
 {
-    bool is_older = member->pv.max < ours.min;
     log_warn("member_incompatible",
-             "address=%s node=%016" PRIx64
-             " versions=%u-%u ours=%u-%u the nodes share no work or data: upgrade %s",
-             member->address, id_node_short(&member->node), member->pv.min, member->pv.max,
-             ours.min, ours.max,
-             is_older ? "that node, which runs an older release"
-                      : "this node, which runs an older release");
+             "address=%s node=%016" PRIx64 " protocol=%u ours=%u that node runs %s release. %s",
+             member->address, id_node_short(&member->node), member->version, WIRE_VERSION,
+             member->version < WIRE_VERSION ? "an older" : "a newer", HOST_UPGRADE_ADVICE);
 }
 
 static void on_member(struct host *self, const struct mesh_effect *effect)
@@ -125,8 +119,9 @@ static void on_member(struct host *self, const struct mesh_effect *effect)
     else
         log_info("member", "what=%s address=%s node=%016" PRIx64, word_of(effect->what),
                  view.member.address, effect->peer);
-    if (!view.is_compatible && member_is_there(&view))
-        say_incompatible(&view.member, host_own_versions(self));
+    bool is_new_process = effect->what == SWIM_JOIN || effect->what == SWIM_RESTART;
+    if (is_new_process && !view.is_compatible && member_is_there(&view))
+        say_incompatible(&view.member);
     if (effect->what == SWIM_DEAD || effect->what == SWIM_RESTART)
         net_drop_link(self->net, effect->peer);
     if (effect->what == SWIM_DEAD || effect->what == SWIM_RESTART || effect->what == SWIM_LEFT)

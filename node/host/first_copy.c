@@ -27,8 +27,7 @@ int host_plan_catch_up(const struct host *self, bool remembers_peers, struct cat
     if (config->is_worker || config->allow_single)
         return 0;
     owned_mem char *path = make_marker_path(self);
-    bool is_new =
-        config->join_count > 0 && !remembers_peers && docs_root(&self->docs, DOC_VERSION) == 0;
+    bool is_new = config->join_count > 0 && !remembers_peers && docs_root(&self->docs) == 0;
     out->is_empty = is_new || file_exists(path);
     return is_new ? file_replace(path, "", 0, 0600, err) : 0;
 }

@@ -305,7 +305,7 @@ static int open_net(struct host *self, struct err *err)
                                              .boot = self->boot,
                                              .cluster = self->config.cluster,
                                              .name = self->config.name,
-                                             .versions = host_own_versions(self),
+                                             .version = WIRE_VERSION,
                                              .key_file = self->config.key_file,
                                              .events = &net_events,
                                              .arg = self},
@@ -377,7 +377,7 @@ static struct mesh *make_mesh(struct host *self, const struct wire_addr *addr, u
                               const struct buf *peers, const struct catch_up_config *catch_up)
 {
     const struct store_identity *me = store_identity(self->config.store);
-    bool is_worker = self->config.is_worker; /* takes no scripts: they would die with it */
+    bool is_worker = self->config.is_worker;
     uint64_t seed;
     rand_system(&seed, sizeof seed);
     return mesh_new(
@@ -385,9 +385,7 @@ static struct mesh *make_mesh(struct host *self, const struct wire_addr *addr, u
                                        .gen = me->gen,
                                        .addr = *addr,
                                        .http = http_port,
-                                       .pv = host_own_versions(self),
-                                       .feat = WIRE_FEATURE_PARCELS |
-                                               (is_worker ? 0 : WIRE_FEATURE_CALLS | WIRE_FEATURE_COPIES),
+                                       .version = WIRE_VERSION,
                                        .flags = is_worker ? WIRE_FLAG_WORKER : 0,
                                        .caps = host_own_caps(self),
                                        .name = self->config.name,
@@ -506,18 +504,6 @@ uint64_t host_self(const struct host *self) { return self->self; }
 struct clones_stats host_clones_stats(const struct host *self)
 {
     return clones_stats(self->clones);
-}
-
-bool host_find_older(const struct host *self, unsigned version, struct swim_view *out)
-{
-    const struct swim *swim = host_members(self);
-    for (size_t i = 0; i < swim_count(swim); i++) {
-        swim_at(swim, i, out);
-        if (out->member.st <= WIRE_STATE_SUSPECT && out->is_compatible && !out->is_self &&
-            out->version < version)
-            return true;
-    }
-    return false;
 }
 
 struct secret_place host_secrets(const struct host *self)

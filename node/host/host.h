@@ -74,8 +74,9 @@ void host_list_pythons(const struct host *self, struct opt_list *out);
 /* Returns the number of living, compatible full nodes; this node is included. */
 size_t host_count_full(const struct host *self);
 
-/* Finds a living member of a release that knows no workers. */
-bool host_find_before_workers(const struct host *self, struct swim_view *out);
+/* Returns static sentences on the unfinished upgrade while a living member runs another release,
+ * and otherwise NULL. They name no node, so any client may see them. */
+const char *host_upgrade_advice(const struct host *self);
 
 struct mesh_backlog host_backlog(const struct host *self);
 
@@ -96,9 +97,6 @@ typedef void host_submit_fn(void *arg, const struct err *err, uint64_t id, unsig
  * delta_bundles() are durable here. Copies. With a key, `done` may
  * also get ERR_UNPROCESSABLE: another request has it. */
 void host_submit(struct host *self, const struct delta *delta, host_submit_fn *done, void *arg);
-
-/* Finds a member that is there and speaks no protocol as new as `version`. */
-bool host_find_older(const struct host *self, unsigned version, struct swim_view *out);
 
 /* What seals and opens the tokens of repositories (node/eval/secret.h). Borrows. */
 struct secret_place host_secrets(const struct host *self);
@@ -201,8 +199,7 @@ struct host_peek {
 typedef void host_printed_fn(void *arg, bool is_running, const struct capture_piece *piece);
 void host_peek(struct host *self, const struct host_peek *what, host_printed_fn *done, void *arg);
 
-/* As host_peek(), for at most HOST_EARLY_BYTES of the early_failures_lines() of one node. A node of an earlier
- * release has none. */
+/* As host_peek(), for at most HOST_EARLY_BYTES of the early_failures_lines() of one node. */
 #define HOST_EARLY_BYTES 32768
 void host_peek_early(struct host *self, uint64_t eval, uint64_t peer, uint64_t from,
                      host_printed_fn *done, void *arg);
@@ -230,7 +227,11 @@ struct host_talk {
 void host_on_talk(struct host *self, enum host_topic topic, const struct host_talk *talk,
                   void *arg);
 
-/* Whether a member is another node that can be asked for this now. */
+/* Says whether a member is another node that takes requests now. */
+bool host_peer_is_ready(const struct swim_view *view);
+
+/* The same, and that it is no worker, with which a script would die. */
+enum wire_feature { WIRE_FEATURE_CALLS };
 bool host_peer_serves(const struct swim_view *view, enum wire_feature feature);
 
 /* Sends a message to a member. Errors: ERR_NOT_FOUND; as of net_send_frame(). */
@@ -259,8 +260,9 @@ bool host_needs_copy(const struct host *self);   /* mesh_needs_copy() */
 const struct member_list *host_member_list(const struct host *self); /* mesh_member_list() */
 void host_retire(struct host *self, uint64_t node);                  /* MESH_RETIRE */
 
-/* Appends sentences for the operator, or nothing: on the dead members, and the stopped ones of
- * a lone node; or on the addresses of --join, if this node has never met a member. */
+/* Appends sentences for the operator, or nothing: on an unfinished upgrade; on the dead members,
+ * and the stopped ones of a lone node; or on the addresses of --join, if this node has never met a
+ * member. */
 void host_advise(const struct host *self, struct buf *out);
 
 uint64_t host_self(const struct host *self); /* id_node_short() */

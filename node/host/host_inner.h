@@ -288,6 +288,9 @@ struct wire_caps host_own_caps(const struct host *self);
 
 /* capabilities.c: the free MiB on the disk of the data folder, at least 1; 0 if they are unknown. */
 uint32_t host_measure_disk(const struct host *self);
-struct wire_versions host_own_versions(const struct host *self);
+
+#define HOST_UPGRADE_ADVICE                                                                        \
+    "Nodes of different releases share no work or data. "                                          \
+    "To finish the upgrade: stop all nodes, install, start all."
 
 #endif

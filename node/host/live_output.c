@@ -9,7 +9,7 @@
 
 #include <event2/event.h>
 
-#define RESPONSE_TIMEOUT_S 2          /* a node of an earlier release never answers */
+#define RESPONSE_TIMEOUT_S 2
 #define EARLY_FAILURES     UINT32_MAX /* as a module's index, asks for the early failures */
 
 /* A PEEK that waits for its response, which has the same request id, `rid`. */

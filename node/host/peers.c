@@ -83,6 +83,9 @@ static void advise_on_joins(const struct host *self, struct buf *out)
 
 void host_advise(const struct host *self, struct buf *out)
 {
+    const char *upgrade = host_upgrade_advice(self);
+    if (upgrade)
+        buf_printf(out, "%s%s", out->len ? " " : "", upgrade);
     if (host_member_list(self)->count > 0)
         advise_on_absent(self, out);
     else

@@ -40,7 +40,7 @@ void absent_init(struct mesh *self)
 
 static void send_entries(struct mesh *self, uint64_t peer, struct wire_absent entries)
 {
-    if (entries.node_count > 0 && mesh_speaks(self, peer, WIRE_VERSION_ABSENT))
+    if (entries.node_count > 0 && mesh_is_live(self, peer))
         step_send(self, peer, &(struct wire_msg){.kind = WIRE_ABSENT, .absent = entries});
 }
 

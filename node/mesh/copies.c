@@ -497,7 +497,7 @@ static void send_reports(struct mesh *self)
     copies->report_ms = NEVER;
     for (size_t i = 0; i < copies->peer_count; i++) {
         struct peer *peer = copies->peers[i];
-        if (peer->reported == digest || !mesh_speaks(self, peer->id, 1))
+        if (peer->reported == digest || !mesh_is_live(self, peer->id))
             continue;
         step_send(self, peer->id, &msg);
         peer->reported = digest;
@@ -520,7 +520,7 @@ struct mesh_scarce mesh_scarce(const struct mesh *self, uint64_t node)
     const struct peer *peer = find_peer(self->copies, node);
     if (self->copies && node == self->self)
         return list_local_scarce(self->copies);
-    return peer && mesh_speaks(self, node, 1) ? peer->scarce : (struct mesh_scarce){0};
+    return peer && mesh_is_live(self, node) ? peer->scarce : (struct mesh_scarce){0};
 }
 
 size_t mesh_unconfirmed(const struct mesh *self)
@@ -571,14 +571,9 @@ static int compare_ids(const void *a, const void *b)
     return u64_compare(x, y);
 }
 
-static bool takes_part(const struct wire_member *member)
-{
-    return (member->feat & WIRE_FEATURE_COPIES) && !wire_member_is_worker(member);
-}
-
 void copies_init(struct mesh *self)
 {
-    if (!takes_part(&self->config.self))
+    if (wire_member_is_worker(&self->config.self))
         return;
     struct copies *copies = self->copies = mem_new(sizeof *copies);
     *copies = (struct copies){.batch_size = 1,
@@ -627,9 +622,9 @@ void copies_link_down(struct mesh *self, uint64_t id, bool is_broken)
 static enum peer_state classify_peer(const struct swim_view *view)
 {
     const struct wire_member *member = &view->member;
-    if (!takes_part(member) || !view->is_compatible || member->st == WIRE_STATE_LEFT)
+    if (member->st == WIRE_STATE_LEFT)
         return PEER_GONE;
-    if (member->st == WIRE_STATE_DEAD)
+    if (member->st == WIRE_STATE_DEAD || !view->is_compatible)
         return PEER_DEAD;
     if (member->flags & WIRE_FLAG_FULL)
         return PEER_DISK_FULL;
@@ -682,10 +677,11 @@ void copies_member(struct mesh *self, const struct swim_view *view)
     struct copies *copies = self->copies;
     uint64_t id = id_node_short(&view->member.node);
     struct peer *peer = find_peer(copies, id);
-    if (!copies || (!peer && !takes_part(&view->member)))
+    if (!copies || wire_member_is_worker(&view->member))
         return;
     if (!peer) {
-        replace_dead(copies);
+        if (view->is_compatible)
+            replace_dead(copies);
         peer = mem_new(sizeof *peer);
         peer->id = id;
         copies->peers = byid_add(copies->peers, &copies->peer_count, &copies->peer_capacity, peer);

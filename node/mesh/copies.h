@@ -9,7 +9,7 @@
  *
  * One batch is under way at a time, with a KEEP for each of several evaluations. Unless the node
  * drains, it then pauses for as long as the batch took, or for an eighth of that if batches are
- * large and quick. Workers, and nodes without WIRE_FEATURE_COPIES, take no part. */
+ * large and quick. Workers take no part. */
 #ifndef NODE_MESH_COPIES_H
 #define NODE_MESH_COPIES_H
 

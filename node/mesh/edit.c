@@ -21,8 +21,6 @@
 #define PIECE_FACTS 64
 #define PIECE_BYTES 8192 /* Bytes of values in a piece; its last fact may exceed the limit. */
 
-static_assert(DOC_VERSION_FACTS == DOC_VERSION_PAST, "one version decides who can store an edit");
-
 /* One transfer of the documents. Its PUTs have consecutive request ids. */
 struct transfer {
     uint64_t peer;
@@ -60,7 +58,7 @@ static bool has_flag(const struct mesh *self, uint64_t node, uint32_t flags)
 
 static bool can_store(const struct mesh *self, uint64_t node)
 {
-    return node != self->self && mesh_speaks(self, node, DOC_VERSION_FACTS) &&
+    return node != self->self && mesh_is_live(self, node) &&
            !has_flag(self, node, WIRE_FLAG_FULL | WIRE_FLAG_WORKER);
 }
 

@@ -1,8 +1,8 @@
 /* edit: stores a user's change on this node and on a second full node before it is acknowledged. A
  * change sets facts (key-value data, such as an assignment's settings) or deletes a document.
  *
- * When the change is durable here, all full peers get its documents in PUT messages, which every
- * release confirms only once they are on its disk. The documents are sent whole, because an edit
+ * When the change is durable here, all full peers get its documents in PUT messages, which they
+ * confirm only once they are on their disks. The documents are sent whole, because an edit
  * may repeat or build on an earlier one that was never confirmed. One confirmation is necessary.
  * The others are awaited for a short time, so that the user's next request finds the change on
  * whichever node a reverse proxy chooses. */

@@ -24,7 +24,7 @@ static void send_piece(struct response *self, const struct delta *piece, bool is
 {
     owned_buf bytes = BUF_INIT;
     if (piece)
-        packed_encode(piece, self->read->version, &bytes);
+        packed_encode(piece, &bytes);
     if (bytes.len > WIRE_DELTA_MAX)
         return;
     struct wire_msg msg = {.kind = WIRE_DOC,

@@ -213,12 +213,11 @@ static void append_end(struct mesh *self, const struct delta *delta,
 /* Stores a failed preparation in place of a plan that is too large to send. */
 static void reject_large_plan(struct mesh *self, const struct delta *delta, const struct work *work)
 {
-    const struct doc *doc = mesh_doc(self, work->eval);
     struct doc_plan plan = {
         .p = work->p,
         .ballot = work->ballot,
         .tree = delta->plans[0].tree,
-        .is_over_limit = doc && rules_apply(doc->req, RULE_UNMARKED_LIMITS),
+        .is_over_limit = true,
         .setup = {.outcome = OUTCOME_SETUP_FAILED,
                   .blame = BLAME_PROJECT,
                   .message = "the names of its test modules have more than 8 MiB in total",

@@ -121,8 +121,7 @@ static void take_talk(struct mesh *self, uint64_t peer, const struct wire_msg *m
         to_swim(self, peer, msg);
         break;
     case WIRE_READ:
-        if (!(msg->read.rid & OWN_RID_SYNC) && /* somebody wants to know, and not a copy alone */
-            docs_is_known_to(self->config.docs, msg->read.eid, msg->read.version)) {
+        if (!(msg->read.rid & OWN_RID_SYNC)) { /* somebody wants to know, and not a copy alone */
             running_send(self, peer, msg->read.eid);
             keys_on_read(self, peer, &msg->read);
         }

@@ -97,8 +97,7 @@ static void give_up_chore(struct mesh *self, const struct work *work, enum blame
     const char *lack = blame == BLAME_CLUSTER ? find_lack(self, doc, work->p) : NULL;
     plan.setup.message = lack ? lack : plan.setup.message;
     plan.ballot = work->ballot;
-    plan.yields = plan.setup.blame == BLAME_CLUSTER && rules_apply(doc->req, RULE_MINORITY_FAULTS) &&
-                  !OWN_BREAKS(self, OWN_FAULT_WINS);
+    plan.yields = plan.setup.blame == BLAME_CLUSTER && !OWN_BREAKS(self, OWN_FAULT_WINS);
     plan.hash = 0;
     pending_append(self, PENDING_NOBODY,
                    &(struct delta){.id = work->eval, .plans = &plan, .plan_count = 1});

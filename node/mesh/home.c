@@ -211,7 +211,7 @@ static void put(struct mesh *self, struct submission *submission, const struct d
     struct delta whole = submission->delta;
     whole.req = doc->req;
     whole.fence = doc->fence;
-    packed_encode(&whole, doc_req_version(doc->req), &delta);
+    packed_encode(&whole, &delta);
     struct wire_msg msg = {.kind = WIRE_PUT,
                            .put = {.rid = submission->rid,
                                    .eid = doc->id,

@@ -54,8 +54,7 @@ static enum catch_up_joins check_address(const struct mesh *self, const struct w
     uint64_t node = swim_node_at(self->swim, addr);
     if (node == self->self)
         return CATCH_UP_JOINS_SELF;
-    return mesh_speaks(self, node, WIRE_VERSION_MIN) ? CATCH_UP_JOINS_ANSWERED
-                                                     : CATCH_UP_JOINS_SILENT;
+    return mesh_is_live(self, node) ? CATCH_UP_JOINS_ANSWERED : CATCH_UP_JOINS_SILENT;
 }
 
 static enum catch_up_joins check_family(const struct mesh *self, const struct join_name *name,
@@ -95,7 +94,7 @@ bool mesh_is_join_silent(const struct mesh *self, size_t index)
 
 bool joining_is_unused(const struct mesh *self)
 {
-    return swim_count(self->swim) == 1 && docs_root(self->config.docs, DOC_VERSION) == 0 &&
+    return swim_count(self->swim) == 1 && docs_root(self->config.docs) == 0 &&
            check_all_names(self) == CATCH_UP_JOINS_SELF;
 }
 

@@ -55,8 +55,7 @@ void keys_on_read(struct mesh *self, uint64_t peer, const struct wire_read *read
 {
     struct wire_msg msg = {.kind = WIRE_FOUND};
     struct docs_info info;
-    if (read->version >= DOC_VERSION_KEYS &&
-        !self->config.docs->info(self->config.docs->arg, read->eid, &info))
+    if (!self->config.docs->info(self->config.docs->arg, read->eid, &info))
         msg.found = find_stored(self, read->eid);
     if (msg.found.eid)
         step_send(self, peer, &msg);

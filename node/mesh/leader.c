@@ -1,6 +1,5 @@
 /* Connects the leader's queue with the mesh. The queue knows nothing of documents, so its messages
- * are completed here: an assignment gets the hash of the project's plan (its list of modules), and
- * an offer goes only to nodes that can read the document. */
+ * are completed here: an assignment gets the hash of the project's plan (its list of modules). */
 #include "node/mesh/leader.h"
 
 #include "node/mesh/give_up.h"
@@ -44,19 +43,6 @@ static void send_assign(struct mesh *self, uint64_t peer, struct wire_msg *msg)
     step_send(self, peer, msg);
 }
 
-/* Skips a peer whose protocol version is too old to read the evaluation's document. */
-static void send_offer(struct mesh *self, uint64_t peer, const struct wire_msg *msg)
-{
-    if (mesh_speaks(self, peer, mesh_version_of(self, msg->offer.eid)))
-        step_send(self, peer, msg);
-}
-
-static void gossip_work(struct mesh *self, struct wire_msg *msg)
-{
-    msg->work.version = (uint8_t)mesh_version_of(self, msg->work.eid);
-    step_swim(self, (struct swim_event){.kind = SWIM_NEWS, .msg = msg});
-}
-
 static void fini_queue_out(void *object) { queue_out_fini(object); }
 
 void leader_step(struct mesh *self, const struct queue_event *event)
@@ -67,9 +53,7 @@ void leader_step(struct mesh *self, const struct queue_event *event)
     for (size_t i = 0; i < out->said.count; i++) {
         struct outbox_msg *at = &out->said.list[i];
         if (at->to == OUTBOX_ALL)
-            gossip_work(self, &at->msg);
-        else if (at->msg.kind == WIRE_OFFER)
-            send_offer(self, at->to, &at->msg);
+            step_swim(self, (struct swim_event){.kind = SWIM_NEWS, .msg = &at->msg});
         else if (at->msg.kind == WIRE_ASSIGN)
             send_assign(self, at->to, &at->msg);
         else

@@ -62,7 +62,7 @@ static void feed_modules(struct mesh *self, const struct doc *doc, const struct 
                          .modules = modules,
                          .module_count = count,
                          .is_undivided = plan->is_undivided || has_runs,
-                         .is_timed = doc_own_tests_have(doc->req, RULE_ORDER_BY_LENGTH),
+                         .is_timed = mesh_is_timed(doc),
                          .may_stop = doc_options_may_stop(&doc->req->options),
                          .length = {(uint32_t)u64_min(took_ms, UINT32_MAX), (uint32_t)startup_ms},
                          .start_ms = recall(self, doc, plan->p).start_ms});
@@ -76,8 +76,8 @@ static uint64_t choose_preferred_node(const struct mesh *self, const struct doc 
     owned_mem struct placement_node *nodes = mem_new_array(alive_count + 1, sizeof *nodes);
     for (size_t i = 0; i < alive_count; i++) {
         struct swim_view view;
-        if (!swim_member(self->swim, alive[i], &view) || view.member.caps.slots == 0 ||
-            (view.member.flags & WIRE_FLAG_DRAINING))
+        if (!swim_member(self->swim, alive[i], &view) || !view.is_compatible ||
+            view.member.caps.slots == 0 || (view.member.flags & WIRE_FLAG_DRAINING))
             continue;
         uint32_t slots = view.member.caps.slots;
         nodes[count++] = (struct placement_node){
@@ -93,8 +93,8 @@ static uint64_t choose_preferred_node(const struct mesh *self, const struct doc 
 static bool may_have_helpers(const struct doc *doc)
 {
     const struct doc_req *req = doc->req;
-    return rules_apply(req, RULE_EARLY_HELP) && req->project_count == 1 && !doc_plan(doc, 0) &&
-           !req->options.is_undivided && req->options.coverage != DOC_COVERAGE_REPORT;
+    return req->project_count == 1 && !doc_plan(doc, 0) && !req->options.is_undivided &&
+           req->options.coverage != DOC_COVERAGE_REPORT;
 }
 
 static void add_project(struct mesh *self, const struct doc *doc, uint32_t p)

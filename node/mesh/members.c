@@ -29,8 +29,7 @@ static void tell_load(struct mesh *self, uint64_t peer, const struct swim_view *
                                .pythons = view->member.caps.pythons,
                                .services = view->member.caps.services,
                                .is_draining = view->member.flags & WIRE_FLAG_DRAINING,
-                               .is_sick = view->member.flags & WIRE_FLAG_SICK,
-                               .has_sessions = view->version >= WIRE_VERSION_SESSIONS};
+                               .is_sick = view->member.flags & WIRE_FLAG_SICK};
     step_queue(self, (struct queue_event){.kind = QUEUE_PEER, .peer = peer, .load = known});
 }
 
@@ -63,9 +62,8 @@ static void tell_machines(struct mesh *self, const struct swim_view *view, enum 
                                          : is_there            ? OWN_ALIVE
                                                                : OWN_DEAD,
                                 .is_refused = view->is_refused,
-                                .can_relist = view->member.feat & WIRE_FEATURE_COPIES,
-                                .is_draining = view->member.flags & WIRE_FLAG_DRAINING,
-                                .version = view->version};
+                                .is_apart = st <= WIRE_STATE_SUSPECT && !view->is_compatible,
+                                .is_draining = view->member.flags & WIRE_FLAG_DRAINING};
     bool is_full = !wire_member_is_worker(&view->member);
     if (what == SWIM_RESTART)
         lose(self, node, QUEUE_RESTARTED);
@@ -77,10 +75,7 @@ static void tell_machines(struct mesh *self, const struct swim_view *view, enum 
     else if (!is_there)
         step_own(self, (struct own_event){.kind = OWN_PROBE_END, .peer = node});
     if (is_full && !mesh_is_worker(self, self->self) && what != SWIM_CHANGED)
-        step_sync(self, (struct sync_event){.kind = SYNC_MEMBER,
-                                            .peer = node,
-                                            .is_ok = is_there,
-                                            .version = view->version});
+        step_sync(self, (struct sync_event){.kind = SYNC_MEMBER, .peer = node, .is_ok = is_there});
     if (is_full && !mesh_is_worker(self, self->self))
         member_list_observe(&self->members, &view->member, self->now_ms);
     copies_member(self, view);

@@ -30,8 +30,6 @@
 
 #include <assert.h>
 
-static_assert(DOC_VERSION == WIRE_VERSION_MAX, "documents and messages have one count of versions");
-
 /* ---- life ------------------------------------------------------------------------------------ */
 
 /* Whose an open evaluation was when this node last heard of it. */
@@ -77,7 +75,6 @@ static bool is_gone(const void *self, uint64_t node)
 struct mesh *mesh_new(const struct mesh_config *config)
 {
     struct mesh *self = mem_new(sizeof *self);
-    assert(config->self.pv.max <= DOC_VERSION);
     self->config = *config;
     self->self = id_node_short(&config->self.node);
     self->now_ms = config->now_ms;
@@ -94,13 +91,11 @@ struct mesh *mesh_new(const struct mesh_config *config)
                                              .addr = config->self.address,
                                              .gen = config->self.gen,
                                              .docs = config->docs,
-                                             .version = config->self.pv.max,
                                              .seed = config->seed + 1,
                                              .now_ms = config->now_ms,
                                              .needs_copy = needs_copy,
                                              .is_gone = is_gone,
                                              .arg = self,
-                                             .can_relist = config->self.feat & WIRE_FEATURE_COPIES,
                                              .mutation = config->mutation});
     self->queue =
         queue_new(&(struct queue_config){.self = self->self,
@@ -113,7 +108,6 @@ struct mesh *mesh_new(const struct mesh_config *config)
                                                    .fault = config->balance_fault});
     self->sync = sync_new(&(struct sync_config){.self = self->self,
                                                 .docs = config->docs,
-                                                .version = config->self.pv.max,
                                                 .seed = config->seed + 4,
                                                 .mutation = config->mutation,
                                                 .now_ms = config->now_ms});
@@ -381,13 +375,11 @@ static void take(struct mesh *self, const struct mesh_event *event)
 
 static void tell_store_digest(struct mesh *self)
 {
-    struct swim_event event = {.kind = SWIM_SHASH};
-    for (unsigned i = 0; i < DOC_VERSION; i++)
-        event.shash[i] = (uint32_t)docs_root(self->config.docs, i + 1);
-    if (memcmp(event.shash, self->shash, sizeof self->shash) == 0)
+    uint32_t shash = (uint32_t)docs_root(self->config.docs);
+    if (shash == self->shash)
         return;
-    memcpy(self->shash, event.shash, sizeof self->shash);
-    step_swim(self, event);
+    self->shash = shash;
+    step_swim(self, (struct swim_event){.kind = SWIM_SHASH, .shash = shash});
 }
 
 static void tell_drained(struct mesh *self)

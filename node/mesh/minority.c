@@ -10,9 +10,8 @@
 bool minority_holds_back(struct mesh *self, uint64_t eval)
 {
     struct led *led = led_find(self, eval);
-    if (!led || led->was_stranded ||
-        mesh_version_of(self, eval) < rules_first_version(RULE_MINORITY_FAULTS) ||
-        own_reaches_majority(self->own, eval) || OWN_BREAKS(self, OWN_BLAME_IN_MINORITY))
+    if (!led || led->was_stranded || own_reaches_majority(self->own, eval) ||
+        OWN_BREAKS(self, OWN_BLAME_IN_MINORITY))
         return false;
     if (led->hold == LED_NOT_HOLDING) {
         led->hold = LED_HOLDING;

@@ -35,10 +35,7 @@ static void gossip_ballot(struct mesh *self, const struct own_effect *from)
 {
     struct wire_msg *msg = step_scratch(self, sizeof *msg);
     msg->kind = WIRE_FENCE;
-    msg->fence = (struct wire_fence_news){.eid = from->id,
-                                          .fence = from->fence,
-                                          .gen = from->gen,
-                                          .version = (uint8_t)mesh_version_of(self, from->id)};
+    msg->fence = (struct wire_fence_news){.eid = from->id, .fence = from->fence, .gen = from->gen};
     step_swim(self, (struct swim_event){.kind = SWIM_NEWS, .msg = msg});
 }
 

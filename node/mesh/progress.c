@@ -93,17 +93,14 @@ void progress_extend(struct mesh *self, const struct work *work, uint32_t extra_
 {
     struct wire_msg msg = {.kind = WIRE_PROGRESS,
                            .progress = {.work = *work, .extra_ms = extra_ms}};
-    if (mesh_speaks(self, work->ballot.owner, DOC_VERSION_RULES))
-        step_send(self, work->ballot.owner, &msg);
+    step_send(self, work->ballot.owner, &msg);
 }
 
 void progress_report_startup(struct mesh *self, const struct work *work, uint32_t start_ms)
 {
     struct wire_msg msg = {.kind = WIRE_PROGRESS,
                            .progress = {.work = *work, .start_ms = start_ms}};
-    if (work->ballot.owner == self->self ||
-        mesh_speaks(self, work->ballot.owner, DOC_VERSION_RULES))
-        step_send(self, work->ballot.owner, &msg);
+    step_send(self, work->ballot.owner, &msg);
 }
 
 void progress_report_run(struct mesh *self, const struct work *work, uint32_t ran_ms)
@@ -111,26 +108,21 @@ void progress_report_run(struct mesh *self, const struct work *work, uint32_t ra
     const struct doc *doc = mesh_doc(self, work->eval);
     struct wire_msg msg = {.kind = WIRE_PROGRESS, .progress = {.work = *work, .ran_ms = ran_ms}};
     struct ballot ballot = agent_ballot(self->agent, work->eval); /* the leader may have changed */
-    if (ran_ms > 0 && ballot.epoch > 0 && doc && doc_own_tests_have(doc->req, RULE_ORDER_BY_LENGTH))
+    if (ran_ms > 0 && ballot.epoch > 0 && doc && doc->req && mesh_is_timed(doc))
         step_send(self, ballot.owner, &msg);
 }
 
-/* A leader of an earlier release reads only the step, or ignores the PROGRESS of a preparation. */
 void progress_report_activity(struct mesh *self, const struct work *work,
                               const struct work_activity *activity)
 {
     struct wire_msg msg = {.kind = WIRE_PROGRESS,
                            .progress = {.work = *work, .activity = *activity}};
     struct ballot ballot = agent_ballot(self->agent, work->eval); /* the leader may have changed */
-    uint64_t leader = ballot.epoch > 0 ? ballot.owner : work->ballot.owner;
-    if (activity->seconds == 0 || leader == self->self ||
-        mesh_speaks(self, leader, WIRE_VERSION_ACTIVITY))
-        step_send(self, leader, &msg);
+    step_send(self, ballot.epoch > 0 ? ballot.owner : work->ballot.owner, &msg);
 }
 
 void progress_report_slot(struct mesh *self, const struct work *work)
 {
     struct wire_msg msg = {.kind = WIRE_PROGRESS, .progress = {.work = *work, .has_slot = true}};
-    if (mesh_speaks(self, work->ballot.owner, WIRE_VERSION_RUNNING))
-        step_send(self, work->ballot.owner, &msg);
+    step_send(self, work->ballot.owner, &msg);
 }

@@ -27,7 +27,7 @@ void progress_extend(struct mesh *self, const struct work *work, uint32_t extra_
 void progress_report_startup(struct mesh *self, const struct work *work, uint32_t start_ms);
 
 /* Informs the leader that a run of a local module has ended after `ran_ms`, although its result is
- * not sent yet. Does nothing without RULE_ORDER_BY_LENGTH, or if `ran_ms` is 0. */
+ * not sent yet. Does nothing unless mesh_is_timed(), or if `ran_ms` is 0. */
 void progress_report_run(struct mesh *self, const struct work *work, uint32_t ran_ms);
 
 /* Informs the leader what a local preparation or session is doing. */

@@ -71,23 +71,16 @@ void share_forget(struct mesh *self, uint64_t eval)
 
 /* ---- choosing the second node ---------------------------------------------------------------- */
 
-/* Returns whether `node` is a live full peer whose protocol version supports both the request for a
- * copy and the evaluation's document. */
-static bool can_keep(const struct mesh *self, uint64_t node, uint64_t eval)
-{
-    return node != self->self && !mesh_is_worker(self, node) &&
-           mesh_speaks(self, node, WIRE_VERSION_KEEPS) &&
-           mesh_speaks(self, node, mesh_version_of(self, eval));
-}
-
-/* Returns the first suitable node from index `turn` on, so that retries rotate, or 0 if there is
+/* Returns the first live full peer from index `turn` on, so that retries rotate, or 0 if there is
  * none. */
-static uint64_t choose_node(const struct mesh *self, uint64_t eval, const uint64_t *nodes,
-                            size_t count, uint32_t turn)
+static uint64_t choose_node(const struct mesh *self, const uint64_t *nodes, size_t count,
+                            uint32_t turn)
 {
-    for (size_t i = 0; i < count; i++)
-        if (can_keep(self, nodes[(turn + i) % count], eval))
-            return nodes[(turn + i) % count];
+    for (size_t i = 0; i < count; i++) {
+        uint64_t node = nodes[(turn + i) % count];
+        if (node != self->self && mesh_is_full_node(self, node))
+            return node;
+    }
     return 0;
 }
 
@@ -98,12 +91,12 @@ static uint64_t choose_second_node(const struct mesh *self, const struct share *
     const struct doc *doc = mesh_doc(self, share->delta.id);
     size_t count = doc ? replicas_list(self, doc, reps) : 0;
     uint32_t turn = share->ending.work.m + share->tries;
-    uint64_t found = count > 1 ? choose_node(self, share->delta.id, reps + 1, count - 1, turn)
-                               : 0; /* reps[0] is this node. */
+    uint64_t found =
+        count > 1 ? choose_node(self, reps + 1, count - 1, turn) : 0; /* reps[0] is this node. */
     if (found)
         return found;
     const uint64_t *alive = swim_alive(self->swim, &count);
-    return choose_node(self, share->delta.id, alive, count, turn);
+    return choose_node(self, alive, count, turn);
 }
 
 /* ---- writing --------------------------------------------------------------------------------- */

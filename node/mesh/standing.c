@@ -69,7 +69,7 @@ static bool has_two_live_replicas(const struct mesh *self, const struct doc *doc
 {
     size_t count = 0;
     for (size_t i = 0; doc->fence && i < doc->fence->rep_count; i++)
-        count += mesh_speaks(self, id_node_short(&doc->fence->reps[i]), DOC_VERSION_KEYS);
+        count += mesh_is_live(self, id_node_short(&doc->fence->reps[i]));
     return count >= 2;
 }
 

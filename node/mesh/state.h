@@ -103,9 +103,9 @@ struct mesh {
     uint64_t slots_announced_ms;
     uint64_t polled_ms; /* When this worker last reread its unfinished documents. */
     bool is_poll_wanted;
-    uint32_t shash[DOC_VERSION]; /* The store's digest for each version, as last given to swim. */
-    bool is_begun;               /* The first step has checked the unfinished documents. */
-    bool is_short;               /* The disk is short of space. */
+    uint32_t shash; /* The store's digest, as last given to swim. */
+    bool is_begun;  /* The first step has checked the unfinished documents. */
+    bool is_short;  /* The disk is short of space. */
     bool is_sick;
     unsigned slots;    /* The number of slots, even while `is_short` or `is_sick` disables them. */
     unsigned capacity; /* As in AGENT_SLOTS. */
@@ -124,21 +124,12 @@ static inline const struct doc *mesh_doc(const struct mesh *self, uint64_t eval)
     return self->config.docs->find(self->config.docs->arg, eval);
 }
 
-/* Returns the protocol version that a node needs to read the document; the latest if it is
- * unknown. */
-static inline unsigned mesh_version_of(const struct mesh *self, uint64_t eval)
-{
-    struct docs_info info;
-    return self->config.docs->info(self->config.docs->arg, eval, &info) ? info.version
-                                                                        : DOC_VERSION;
-}
-
-/* Returns whether a node is alive or suspected, and speaks at least this protocol version. */
-static inline bool mesh_speaks(const struct mesh *self, uint64_t node, unsigned version)
+/* Returns whether a node is alive or suspected, and runs this release. */
+static inline bool mesh_is_live(const struct mesh *self, uint64_t node)
 {
     struct swim_view view;
     return swim_member(self->swim, node, &view) && view.member.st <= WIRE_STATE_SUSPECT &&
-           view.version >= version;
+           view.is_compatible;
 }
 
 static inline bool mesh_is_worker(const struct mesh *self, uint64_t node)
@@ -159,10 +150,10 @@ static inline uint32_t mesh_free_slots(const struct mesh *self, const struct swi
     return is_exact && load->free_slots < unused ? load->free_slots : unused;
 }
 
-/* Returns whether a node is live, compatible and not a worker. */
+/* Returns whether a node is live, and not a worker. */
 static inline bool mesh_is_full_node(const struct mesh *self, uint64_t node)
 {
-    return mesh_speaks(self, node, WIRE_VERSION_MIN) && !mesh_is_worker(self, node);
+    return mesh_is_live(self, node) && !mesh_is_worker(self, node);
 }
 
 /* Returns whether the blob is stored here. An unset hash names no blob, and counts as present. */
@@ -178,6 +169,13 @@ static inline bool mesh_is_git(const struct doc *doc)
 }
 
 static inline bool mesh_is_over(const struct doc *doc) { return doc->cancel || doc_is_final(doc); }
+
+/* Returns whether the measured duration of a suite decides if it runs again in order after a
+ * failure. That holds neither for an instructor's tests nor for a stress test. */
+static inline bool mesh_is_timed(const struct doc *doc)
+{
+    return !doc_has_given_tests(doc->req) && !doc->req->search;
+}
 
 /* Returns whether a student handed the evaluation in through a personal link. For downloads and
  * retries, the submitter (`who`) is the assignment itself. */

@@ -23,8 +23,7 @@ static bool can_be_home(const struct mesh *self, const struct submission *submis
     struct swim_view view;
     return node != self->self && !is_gone(submission, node) &&
            swim_member(self->swim, node, &view) && !wire_member_is_worker(&view.member) &&
-           view.version >= doc_req_version(submission->delta.req) &&
-           !(view.member.flags & WIRE_FLAG_DRAINING);
+           view.is_compatible && !(view.member.flags & WIRE_FLAG_DRAINING);
 }
 
 static uint64_t find_home(const struct mesh *self, const struct submission *submission)
@@ -32,7 +31,7 @@ static uint64_t find_home(const struct mesh *self, const struct submission *subm
     size_t count;
     const uint64_t *alive = swim_alive(self->swim, &count);
     uint64_t best = self->is_draining ? 0 : self->self;
-    uint64_t place = docs_placement(submission->eval, doc_req_version(submission->delta.req));
+    uint64_t place = docs_placement(submission->eval);
     for (size_t i = 0; i < count; i++)
         if (can_be_home(self, submission, alive[i]) &&
             (!best || hash_weight(place, alive[i]) > hash_weight(place, best)))
@@ -48,7 +47,7 @@ static void send_on(struct mesh *self, struct submission *submission)
         return;
     }
     owned_buf delta = BUF_INIT;
-    packed_encode(&submission->delta, doc_req_version(submission->delta.req), &delta);
+    packed_encode(&submission->delta, &delta);
     submission->stage = SUBMISSION_SENT;
     submission->sent_ms = self->now_ms;
     submission->until_ms = self->now_ms + SENT_MS;

@@ -113,7 +113,7 @@ static bool is_same_view(const struct view *a, const struct view *b)
     return true;
 }
 
-/* An unknown phase, from a later release, is shown as the last known phase. */
+/* An unknown phase is shown as the last known phase. */
 static struct mesh_clone decode_clone(const struct wire_clone *clone)
 {
     enum mesh_clone_phase phase = clone->phase < MESH_CLONE_PHASES

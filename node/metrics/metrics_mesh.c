@@ -62,8 +62,7 @@ static void put_members(struct exposition *out, const struct swim *swim)
     exposition_gauge(out, "testmesh_mesh_members_draining", "Living members that accept no work.",
                      (double)members.draining);
     exposition_gauge(out, "testmesh_mesh_members_incompatible",
-                     "Living members without a common version of the protocol.",
-                     (double)members.incompatible);
+                     "Living members that run another release.", (double)members.incompatible);
     exposition_gauge(out, "testmesh_mesh_members_disagreeing",
                      "Living members whose last packet had another list of members.",
                      (double)members.disagreeing);

@@ -10,8 +10,7 @@ void handshake_send_hello(struct channel *self)
                                           .hello = {.node = config->nid,
                                                     .gen = config->gen,
                                                     .boot = config->boot,
-                                                    .pv = config->versions,
-                                                    .feat = config->features,
+                                                    .version = config->version,
                                                     .name = config->name,
                                                     .cluster = config->cluster}});
 }
@@ -83,8 +82,8 @@ static void take_hello(struct channel *self, const struct wire_hello *hello, con
     const struct net_config *config = &self->net->config;
     if (strcmp(hello->cluster, config->cluster) != 0) {
         refuse(self, WIRE_ERR_CLUSTER, "another mesh");
-    } else if (wire_version_agree(hello->pv, config->versions) == 0) {
-        refuse(self, WIRE_ERR_VERSION, "no common version");
+    } else if (hello->version != config->version) {
+        refuse(self, WIRE_ERR_VERSION, "another release");
     } else if (self->is_dialled) {
         take_acceptors(self, hello);
     } else if (id_node_short(&hello->node) == self->net->nid) {

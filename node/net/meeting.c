@@ -76,8 +76,6 @@ static void tell_up(struct peer *self, const struct wire_hello *hello)
         .gen = hello->gen,
         .boot = hello->boot,
         .name = hello->name,
-        .version = wire_version_agree(hello->pv, net->config.versions),
-        .features = hello->feat,
         .addr = self->up->addr,
     };
     if (net->config.events->link_up)

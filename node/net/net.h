@@ -48,7 +48,7 @@ enum net_down {
     NET_DOWN_REFUSED,   /* nobody listens there: hard evidence */
     NET_DOWN_UNREACHED, /* no connection, or no HELLO, in time */
     NET_DOWN_OTHER,     /* another node answers there: says nothing about the one that was meant */
-    NET_DOWN_VERSION,   /* no version of the protocol that both speak, or another cluster */
+    NET_DOWN_VERSION,   /* another version of the protocol, or another cluster */
 };
 
 const char *net_down_name(enum net_down how);
@@ -58,8 +58,6 @@ struct net_hello {
     struct id_node nid;
     uint64_t gen, boot;
     const char *name; /* at most 63 bytes, checked to be printable UTF-8 or "" */
-    uint8_t version;  /* the one to speak: the smaller maximum */
-    uint32_t features;
     struct wire_addr addr; /* the other end of the connection; its port means something only where
                               we opened it */
 };
@@ -91,8 +89,7 @@ struct net_config {
     uint64_t boot; /* random, new for each start: rand_system() */
     const char *cluster;
     const char *name; /* the node's label, for HELLO */
-    struct wire_versions versions;
-    uint32_t features;
+    uint8_t version;  /* WIRE_VERSION; a link needs the same on both sides */
     /* The cluster's keys, one a line, 64 hex digits, 3 at most; `#` comments. The first encrypts,
      * all decrypt. The file must be ours or root's and closed to everybody else (0600, 0400). NULL:
      * loopback only. */

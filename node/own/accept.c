@@ -16,9 +16,8 @@ static struct own_effect *refuse(struct own *self, uint64_t id, enum own_why why
 static size_t choose_replicas(const struct own *self, const struct delta *delta,
                               struct id_node *out)
 {
-    struct keepsake what = {.id = delta->id, .version = doc_req_version(delta->req)};
     out[0] = self->config.node;
-    return 1 + peers_best(self, &what, &out[1], self->config.replicas - 1);
+    return 1 + peers_best(self, delta->id, NULL, &out[1], self->config.replicas - 1);
 }
 
 static bool is_enough(const struct own *self, size_t count)
@@ -55,7 +54,7 @@ void accept_submit(struct own *self, const struct own_event *event)
     }
     const struct doc_leader first = {self->self, self->config.name, self->config.addr};
     struct doc_fence fence = {.ballot = {.epoch = 1, .owner = self->self},
-                              .first = rules_apply(delta->req, RULE_FIRST_LEADER) && first.name ? &first : NULL,
+                              .first = first.name ? &first : NULL,
                               .gen = self->config.gen,
                               .reps = reps,
                               .rep_count = count};
@@ -174,12 +173,11 @@ static uint64_t replace_ms(const struct own *self, const struct eval *eval, cons
 static bool replace_silent(struct own *self, struct eval *eval, const struct doc *doc, int silent)
 {
     struct id_node reps[DOC_REPS_MAX];
-    struct keepsake what = {.id = eval->id, .version = doc_version(doc), .but = doc->fence};
     size_t count = 0;
     for (size_t i = 0; i < doc->fence->rep_count; i++)
         if ((int)i != silent)
             reps[count++] = doc->fence->reps[i];
-    if (peers_best(self, &what, &reps[count], 1) == 1 &&
+    if (peers_best(self, eval->id, doc->fence, &reps[count], 1) == 1 &&
         (!own_is_cut(self, id_node_short(&reps[count])) || !is_enough(self, count)))
         count++;
     if (!is_enough(self, count))

@@ -297,7 +297,7 @@ struct answer {
 static void send_piece(void *arg, const struct delta *piece)
 {
     struct answer *self = arg;
-    struct wire_bytes bytes = hold_encoded(&self->own->out->hold, piece, self->read->version);
+    struct wire_bytes bytes = hold_encoded(&self->own->out->hold, piece);
     if (bytes.len > WIRE_DELTA_MAX) {
         self->own->stats.dropped++;
         return;
@@ -315,7 +315,7 @@ void acceptor_read(struct own *self, uint64_t peer, const struct wire_read *read
 {
     struct answer answer = {.own = self, .peer = peer, .read = read};
     const struct doc *doc = find(self, read->eid);
-    if (!doc || !docs_is_known_to(self->config.docs, read->eid, read->version)) {
+    if (!doc) {
         own_send(self, peer, WIRE_DOC)->doc = (struct wire_doc){.rid = read->rid, .eid = read->eid};
         return;
     }

@@ -33,8 +33,7 @@ static void read_from(struct own *self, struct ask *ask, uint64_t peer, uint32_t
                                                    .wait_ms = wait_ms});
 }
 
-/* From the owner; where nothing is known, from those who would be its replicas, whatever its
- * version. */
+/* From the owner; where nothing is known, from those who would be its replicas. */
 static void begin_reads(struct own *self, struct ask *ask, const struct doc *doc)
 {
     struct id_node best[3];
@@ -44,12 +43,9 @@ static void begin_reads(struct own *self, struct ask *ask, const struct doc *doc
             read_from(self, ask, doc->fence->ballot.owner, ASK_OWNER);
         return;
     }
-    for (unsigned version = 1; version <= self->config.version; version++) {
-        struct keepsake what = {.id = ask->id, .version = version};
-        size_t count = peers_best(self, &what, best, countof(best));
-        for (size_t i = 0; i < count; i++)
-            read_from(self, ask, id_node_short(&best[i]), ASK_ANYBODY);
-    }
+    size_t count = peers_best(self, ask->id, NULL, best, countof(best));
+    for (size_t i = 0; i < count; i++)
+        read_from(self, ask, id_node_short(&best[i]), ASK_ANYBODY);
 }
 
 void ask_begin(struct own *self, const struct own_event *event)
@@ -120,7 +116,7 @@ void ask_cancelled(struct own *self, const struct append *append, enum err_code 
     if (code || !doc || !doc->fence)
         return;
     struct delta delta = {.id = append->id, .cancel = true};
-    struct wire_bytes bytes = hold_encoded(&self->out->hold, &delta, 1);
+    struct wire_bytes bytes = hold_encoded(&self->out->hold, &delta);
     if (fence_index(doc->fence, doc->fence->ballot.owner) < 0)
         tell(self, append->id, doc->fence->ballot.owner, bytes);
     for (size_t i = 0; i < doc->fence->rep_count; i++)

@@ -58,11 +58,9 @@ static uint64_t rank_wait(const struct own *self, const struct doc *doc)
 {
     const struct doc_fence *fence = doc->fence;
     int mine = fence_index(fence, self->self);
-    unsigned version = doc_version(doc);
     uint64_t wait = RANK_FIRST;
     for (int i = 0; i < (int)fence->rep_count && i != mine; i++)
-        wait += peer_can_keep(peers_find(self, id_node_short(&fence->reps[i])), version) ? RANK_STEP
-                                                                                         : 0;
+        wait += peer_can_keep(peers_find(self, id_node_short(&fence->reps[i]))) ? RANK_STEP : 0;
     if (mine >= 0)
         return wait;
     const struct docs *docs = self->config.docs;
@@ -78,7 +76,7 @@ static uint64_t rank_wait(const struct own *self, const struct doc *doc)
     wait += OUTSIDE_WAIT;
     for (size_t i = 0; i < self->peer_count; i++) {
         const struct peer *peer = self->peers[i];
-        if (peer_can_keep(peer, version) && fence_index(fence, peer->id) < 0 &&
+        if (peer_can_keep(peer) && fence_index(fence, peer->id) < 0 &&
             hash_weight(doc->id, peer->id) > weight)
             wait += RANK_STEP;
     }

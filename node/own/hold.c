@@ -41,10 +41,10 @@ void *hold_memory(struct own_hold **at, void *memory)
     return self->blocks[self->block_count++] = memory;
 }
 
-struct wire_bytes hold_encoded(struct own_hold **at, const struct delta *delta, unsigned version)
+struct wire_bytes hold_encoded(struct own_hold **at, const struct delta *delta)
 {
     struct buf text = BUF_INIT;
-    packed_encode(delta, version, &text);
+    packed_encode(delta, &text);
     size_t len = text.len;
     return (struct wire_bytes){.data = hold_memory(at, buf_steal(&text)), .len = len};
 }

@@ -15,8 +15,8 @@ struct delta *hold_delta(struct own_hold **self);
 /* A deep copy. */
 const struct delta *hold_copy(struct own_hold **self, const struct delta *delta);
 
-/* The delta as it is sent to a node that speaks `version`. */
-struct wire_bytes hold_encoded(struct own_hold **self, const struct delta *delta, unsigned version);
+/* The delta as packed_encode() writes it. */
+struct wire_bytes hold_encoded(struct own_hold **self, const struct delta *delta);
 
 /* Memory, owned by the caller until now. Returns it. */
 void *hold_memory(struct own_hold **self, void *memory_owned);

@@ -32,7 +32,7 @@ static uint32_t round_rid(const struct round *round, const struct doc *doc, size
 
 /* A submission has what it keeps of an earlier run with it, so that no replica runs that again. */
 static struct wire_bytes round_bytes(struct own *self, enum wire_put_kind kind,
-                                     const struct doc *doc, unsigned version)
+                                     const struct doc *doc)
 {
     owned_delta delta = {0};
     if (kind == WIRE_PUT_SUBMIT) {
@@ -47,24 +47,21 @@ static struct wire_bytes round_bytes(struct own *self, enum wire_put_kind kind,
         delta.req = doc->req;
     if (kind == WIRE_PUT_SEAL)
         delta.seal = doc->seal;
-    return hold_encoded(&self->out->hold, &delta, version);
+    return hold_encoded(&self->out->hold, &delta);
 }
 
 /* Returns how many bytes went to each. */
 static size_t send_round(struct own *self, struct eval *eval, const struct doc *doc)
 {
     struct wire_bytes bytes = {0};
-    unsigned version = 0; /* that they are for */
     for (size_t i = 0; i < doc->fence->rep_count; i++) {
         uint64_t rep = id_node_short(&doc->fence->reps[i]);
         if (rep == self->self || (eval->round.acked >> i & 1) || !peers_reachable(self, rep))
             continue;
-        unsigned theirs = peers_find(self, rep)->version;
         bool is_new = is_newcomer(&eval->round, doc, i);
         enum wire_put_kind kind = is_new ? WIRE_PUT_SUBMIT : eval->round.kind;
-        if (!bytes.data || theirs != version || is_new)
-            bytes = round_bytes(self, kind, doc, theirs);
-        version = theirs;
+        if (!bytes.data || is_new)
+            bytes = round_bytes(self, kind, doc);
         if (bytes.len > WIRE_DELTA_MAX) {
             self->stats.dropped++;
             continue;
@@ -118,9 +115,19 @@ static bool is_last_of_two(const struct own *self, const struct doc_fence *fence
     return other && other->state == OWN_DEAD && other->is_refused && other->is_synced;
 }
 
+/* A replica that runs another release may decide the result on its own side, and the sides meet
+ * when the upgrade ends. So the wait for a majority begins only when that process has ended. */
 uint64_t round_solo_ms(const struct own *self, const struct eval *eval, const struct doc *doc)
 {
-    return eval->round.begun_ms + (is_last_of_two(self, doc->fence) ? 0 : self->config.solo_ms);
+    uint64_t from_ms = eval->round.begun_ms;
+    for (size_t i = 0; i < doc->fence->rep_count; i++) {
+        const struct peer *peer = peers_find(self, id_node_short(&doc->fence->reps[i]));
+        if (peer && peer->apart_ms > from_ms)
+            from_ms = peer->apart_ms;
+    }
+    if (from_ms == NEVER || is_last_of_two(self, doc->fence))
+        return from_ms;
+    return from_ms + self->config.solo_ms;
 }
 
 bool round_has_majority(const struct own *self, const struct eval *eval, const struct doc *doc)
@@ -204,7 +211,7 @@ void lead_put_low(struct own *self, uint64_t peer, const struct wire_put_low *lo
  * preparing. A later leader does not know what has happened before it. */
 static void begin_periods(const struct own *self, struct eval *eval, const struct doc *doc)
 {
-    if (eval->periods.count > 0 || !rules_apply(doc->req, RULE_PERIODS))
+    if (eval->periods.count > 0)
         return;
     uint64_t age_ms = self->wall_ms - u64_min(doc->req->created_ms, self->wall_ms);
     eval->submitted_ms = self->now_ms - age_ms;
@@ -267,14 +274,14 @@ static const struct peer *successor(const struct own *self, const struct doc *do
 {
     for (size_t i = 0; i < doc->fence->rep_count; i++) {
         const struct peer *peer = peers_find(self, id_node_short(&doc->fence->reps[i]));
-        if (peer_can_keep(peer, doc_version(doc)))
+        if (peer_can_keep(peer))
             return peer;
     }
     struct id_node best;
-    struct keepsake what = {.id = doc->id, .version = doc_version(doc)};
     if (docs_needs_secret(self->config.docs, doc))
         return NULL;
-    return peers_best(self, &what, &best, 1) ? peers_find(self, id_node_short(&best)) : NULL;
+    return peers_best(self, doc->id, NULL, &best, 1) ? peers_find(self, id_node_short(&best))
+                                                     : NULL;
 }
 
 void lead_hand_to(struct own *self, struct eval *eval, struct doc_fence *fence)
@@ -325,8 +332,7 @@ void lead_look_handing(struct own *self, struct eval *eval, const struct doc *do
         msg->put = (struct wire_put){.rid = own_rid(self),
                                      .eid = doc->id,
                                      .kind = WIRE_PUT_DATA,
-                                     .delta = hold_encoded(&self->out->hold, &delta,
-                                                           peers_find(self, to)->version)};
+                                     .delta = hold_encoded(&self->out->hold, &delta)};
     }
     round_go_on(self, eval, doc);
     if ((is_told && round_has_majority(self, eval, doc)) ||

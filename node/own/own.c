@@ -23,7 +23,6 @@ struct own *own_new(const struct own_config *config)
     self->now_ms = self->boot_ms = config->now_ms;
     rand_init(&self->rand, config->seed);
     self->last_rid = (uint32_t)rand_u64(&self->rand) & ~OWN_RID_SYNC;
-    self->config.version = config->version ? config->version : DOC_VERSION;
     config->docs->each_open(config->docs->arg, take_open, self);
     self->due_ms = self->now_ms;
     return self;

@@ -95,7 +95,6 @@ enum own_mutation {
     OWN_VOTE_AFTER_LOSS,     /* votes although it may have lost earlier votes */
     OWN_FEED_UNSETTLED,      /* not here: tells the queue the results of a commit that may lose */
     OWN_KEEP_FAILURE_ALONE,  /* not here: does not share the log of a worker's failure */
-    OWN_OLD_ORDER,           /* commits with `com`, so that the highest ballot wins */
     OWN_ADOPT_ANY_COPY,      /* not here: gives a retry an evaluation that was never confirmed */
     OWN_DERIVE_ID,           /* not here: gives all evaluations of a key one id */
     OWN_FAULT_WINS,          /* not here: a plan with a fault of the mesh wins by its ballot */
@@ -118,13 +117,11 @@ struct own_config {
     uint64_t seed;
     uint64_t now_ms;
     unsigned replicas; /* R; 0 for 3 */
-    unsigned version;  /* of the protocol, the newest that this node speaks; 0 for DOC_VERSION */
     /* Says whether a submission is refused now if no second node can store it. NULL: never. */
     bool (*needs_copy)(const void *arg);
     /* Says whether a node is retired, or unknown to the member list. NULL: none is. */
     bool (*is_gone)(const void *arg, uint64_t node);
     const void *arg;
-    bool can_relist;   /* replicas that leave are replaced, if all living members can do that */
     uint32_t solo_ms;  /* without a majority so long: act alone, degraded; 0 for 30,000 */
     enum own_mutation mutation;
 };
@@ -165,10 +162,8 @@ struct own_member {
     uint64_t gen;
     enum own_member_state state;
     bool is_refused;  /* DEAD by hard evidence: that process does not run */
-    bool can_relist;  /* as in struct own_config */
+    bool is_apart;    /* DEAD only for this node: it runs, but with another release */
     bool is_draining; /* leaving, or its disk is full: takes no new evaluations */
-    unsigned version; /* spoken with it: it hears of no document of a later one; 0 for DOC_VERSION
-                       */
 };
 
 /* Everything is borrowed for the step. */
@@ -273,7 +268,7 @@ bool own_reaches_majority(const struct own *self, uint64_t id);
 bool own_is_stranded(const struct own *self, uint64_t id);
 
 /* Records what an evaluation is doing from `now_ms` on, for its final result. Does nothing unless
- * this node leads it, and its request has RULE_PERIODS. */
+ * this node leads it. */
 void own_note_period(struct own *self, uint64_t id, enum period_kind kind, uint64_t now_ms);
 
 /* Returns the periods that this node has recorded, borrowed until the next call that changes `self`. */

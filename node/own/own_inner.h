@@ -49,8 +49,7 @@ struct peer {
     enum own_member_state state;
     bool is_refused;
     bool is_draining;
-    bool can_relist;
-    unsigned version;
+    uint64_t apart_ms; /* until when it ran with another release: NEVER while it does, or 0 */
     bool is_synced; /* in our life and its generation */
     uint64_t moved_ms; /* OWN_MOVES, the last */
 };
@@ -256,21 +255,13 @@ void peers_tick(struct own *self);
 bool peers_any_alive(const struct own *self);
 bool peers_any_synced(const struct own *self);
 
-/* Says whether a peer, or NULL, is there, takes evaluations, and knows those of `version`
- * (doc_version()). */
-bool peer_can_keep(const struct peer *self, unsigned version);
+/* Says whether a peer, or NULL, is there and takes evaluations. */
+bool peer_can_keep(const struct peer *self);
 
-/* An evaluation that somebody is to keep. */
-struct keepsake {
-    uint64_t id;
-    unsigned version;
-    const struct doc_fence *but; /* without its replicas; or NULL */
-};
-
-/* Fills `out` with the nodes that would keep it, best first, this one not among them; at most
- * `max`. Returns how many. */
-size_t peers_best(const struct own *self, const struct keepsake *what, struct id_node *out,
-                  size_t max);
+/* Fills `out` with the nodes that would keep the evaluation `id`, best first; at most `max`. This
+ * node and the replicas of `but`, which may be NULL, are left out. Returns how many. */
+size_t peers_best(const struct own *self, uint64_t id, const struct doc_fence *but,
+                  struct id_node *out, size_t max);
 
 /* The index of a node in the fence, or -1. */
 int fence_index(const struct doc_fence *fence, uint64_t node);

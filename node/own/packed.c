@@ -11,11 +11,11 @@
 /* The first bytes of a zstd frame. No JSON text begins with them. */
 static const uint8_t zstd_magic[] = {0x28, 0xb5, 0x2f, 0xfd};
 
-void packed_encode(const struct delta *delta, unsigned version, struct buf *out)
+void packed_encode(const struct delta *delta, struct buf *out)
 {
     owned_buf text = BUF_INIT;
     delta_encode(delta, &text);
-    if (text.len > PACKED_MIN_BYTES && text.len <= PACKED_MAX_BYTES && version >= PACKED_VERSION) {
+    if (text.len > PACKED_MIN_BYTES && text.len <= PACKED_MAX_BYTES) {
         size_t capacity = ZSTD_compressBound(text.len);
         size_t size = ZSTD_compress(buf_reserve(out, capacity), capacity, text.data, text.len,
                                     COMPRESSION_LEVEL);

@@ -10,14 +10,12 @@
 #include "node/doc/doc.h"
 #include "proto/wire/message.h"
 
-#define PACKED_VERSION   3           /* The first protocol version that reads compressed deltas. */
 #define PACKED_MIN_BYTES (64u << 10) /* Deltas up to this size are not compressed. */
 /* The limit of the uncompressed size, as for a line of the store's log. */
 #define PACKED_MAX_BYTES (256u << 20)
 
-/* Appends the delta to `out`. It is compressed if it is large and `version`, the receiver's
- * protocol version, allows that. */
-void packed_encode(const struct delta *delta, unsigned version, struct buf *out);
+/* Appends the delta to `out`. It is compressed if it is large. */
+void packed_encode(const struct delta *delta, struct buf *out);
 
 /* Decodes a plain or compressed delta; the caller releases `out` with delta_fini(). Fails with
  * ERR_INVALID for bad compressed data, or with an error of delta_decode(). */

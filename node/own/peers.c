@@ -2,6 +2,7 @@
 
 #include "proto/base/byid.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <string.h>
 
@@ -36,14 +37,14 @@ void peers_take(struct own *self, const struct own_member *member)
     bool came = member->state == OWN_ALIVE && peer->state != OWN_ALIVE;
     bool is_same = peer->gen == member->gen;
     bool stays = is_same && !came && member->state == OWN_ALIVE;
+    uint64_t apart_ms = u64_min(peer->apart_ms, self->now_ms);
     *peer = (struct peer){.id = id,
                           .node = member->node,
                           .gen = member->gen,
                           .state = member->state,
                           .is_refused = member->state == OWN_DEAD && member->is_refused,
-                          .can_relist = member->can_relist,
                           .is_draining = member->is_draining,
-                          .version = member->version ? member->version : DOC_VERSION,
+                          .apart_ms = member->is_apart ? NEVER : apart_ms,
                           .is_synced = peer->is_synced && is_same,
                           .moved_ms = peer->moved_ms};
     if (!stays)
@@ -97,7 +98,7 @@ void peers_heard(struct own *self, uint64_t id)
     free(doubt);
 }
 
-/* Nodes of every release answer a READ, also of an evaluation that does not exist. */
+/* A node responds to every READ, also of an evaluation that does not exist. */
 void peers_tick(struct own *self)
 {
     for (size_t i = 0; i < self->doubt_count; i++) {
@@ -105,9 +106,7 @@ void peers_tick(struct own *self)
         if (self->now_ms >= doubt->ask_ms) {
             doubt->ask_ms = self->now_ms + CUT_AFTER;
             own_send(self, doubt->peer, WIRE_READ)->read =
-                (struct wire_read){.rid = own_rid(self),
-                                   .eid = ID_EVAL_MAX,
-                                   .version = (uint8_t)self->config.version};
+                (struct wire_read){.rid = own_rid(self), .eid = ID_EVAL_MAX};
         }
         own_arm(self, doubt->ask_ms);
     }
@@ -164,9 +163,9 @@ static bool has_been_chosen(const struct id_node *chosen, size_t count, const st
     return false;
 }
 
-bool peer_can_keep(const struct peer *self, unsigned version)
+bool peer_can_keep(const struct peer *self)
 {
-    return self && self->state == OWN_ALIVE && !self->is_draining && self->version >= version;
+    return self && self->state == OWN_ALIVE && !self->is_draining;
 }
 
 static bool is_better(const struct own *self, uint64_t id, const struct peer *peer,
@@ -177,17 +176,17 @@ static bool is_better(const struct own *self, uint64_t id, const struct peer *pe
     return hash_weight(id, peer->id) > hash_weight(id, than->id);
 }
 
-size_t peers_best(const struct own *self, const struct keepsake *what, struct id_node *out,
-                  size_t max)
+size_t peers_best(const struct own *self, uint64_t id, const struct doc_fence *but,
+                  struct id_node *out, size_t max)
 {
     size_t count = 0;
     while (count < max) {
         const struct peer *best = NULL;
         for (size_t i = 0; i < self->peer_count; i++) {
             const struct peer *peer = self->peers[i];
-            if (peer_can_keep(peer, what->version) && fence_index(what->but, peer->id) < 0 &&
+            if (peer_can_keep(peer) && fence_index(but, peer->id) < 0 &&
                 !has_been_chosen(out, count, peer) &&
-                (!best || is_better(self, docs_placement(what->id, what->version), peer, best)))
+                (!best || is_better(self, docs_placement(id), peer, best)))
                 best = peer;
         }
         if (!best)

@@ -41,8 +41,7 @@ bool reads_begin(struct own *self, const struct read *what)
     read->until_ms = self->now_ms + read->wait_ms;
     own_arm(self, read->until_ms);
     struct wire_msg *msg = own_send(self, read->peer, WIRE_READ);
-    msg->read = (struct wire_read){
-        .rid = read->rid, .eid = read->id, .version = (uint8_t)self->config.version};
+    msg->read = (struct wire_read){.rid = read->rid, .eid = read->id};
     if (doc) {
         struct buf sketch = BUF_INIT;
         doc_sketch_encode(doc, &sketch);

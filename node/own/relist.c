@@ -44,18 +44,12 @@ static bool is_majority_reachable(const struct own *self, const struct id_node *
     return reachable > count / 2;
 }
 
-/* A change needs a reachable majority, and the support of all live peers: nodes of earlier releases
- * may claim a ballot of a list that they do not know. */
 static bool can_change_list(const struct own *self, const struct doc *doc)
 {
-    if (!self->config.can_relist || !doc->req || !doc->fence ||
-        own_list_number(doc->fence->ballot) >= LIST_MAX)
+    if (!doc->req || !doc->fence || own_list_number(doc->fence->ballot) >= LIST_MAX)
         return false;
     if (self->is_leaving && (self->is_handed_over || self->now_ms >= self->leave_ms + RELIST_MAX))
         return false;
-    for (size_t i = 0; i < self->peer_count; i++)
-        if (self->peers[i]->state == OWN_ALIVE && !self->peers[i]->can_relist)
-            return false;
     return is_majority_reachable(self, doc->fence->reps, doc->fence->rep_count);
 }
 
@@ -65,7 +59,6 @@ static bool can_change_list(const struct own *self, const struct doc *doc)
 static struct list plan_next_list(const struct own *self, const struct doc *doc)
 {
     const struct doc_fence *fence = doc->fence;
-    struct keepsake placement = {.id = doc->id, .version = doc_version(doc), .but = fence};
     struct list list = {.count = fence->rep_count};
     size_t staying = 0;
     int departing = -1, successor = -1;
@@ -78,7 +71,7 @@ static struct list plan_next_list(const struct own *self, const struct doc *doc)
     }
     if ((departing >= 0 || own_is_relisted(fence->ballot)) && staying < self->config.replicas &&
         list.count <= self->config.replicas && list.count < DOC_REPS_MAX &&
-        peers_best(self, &placement, &list.reps[list.count], 1) == 1 &&
+        peers_best(self, doc->id, fence, &list.reps[list.count], 1) == 1 &&
         is_reachable(self, &list.reps[list.count])) {
         list.count++;
         return list;
@@ -130,7 +123,7 @@ static bool awaits_newcomer(struct own *self, struct eval *eval, const struct do
     if (!eval->round.newcomer_rid)
         return false;
     if (!(eval->round.acked >> last & 1) && is_reachable(self, &doc->fence->reps[last]) &&
-        peer_can_keep(peers_find(self, id_node_short(&doc->fence->reps[last])), doc_version(doc))) {
+        peer_can_keep(peers_find(self, id_node_short(&doc->fence->reps[last])))) {
         round_go_on(self, eval, doc);
         return true;
     }

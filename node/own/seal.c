@@ -18,24 +18,13 @@ static bool may_be_complete(const struct doc *doc)
     return doc->res_count >= modules;
 }
 
-static bool is_lasting(const struct own *self, const struct doc *doc)
-{
-    (void)self;
-    return rules_apply(doc->req, RULE_LASTING_RESULTS) && !OWN_BREAKS(self, OWN_OLD_ORDER);
-}
-
 /* Stores `seal`, which has this leader's ballot, as the result. */
-static void settle(struct own *self, struct eval *eval, const struct doc *doc,
-                   const struct doc_seal *seal, enum doc_seal_state state)
+static void settle(struct own *self, struct eval *eval, const struct doc_seal *seal,
+                   enum doc_seal_state state)
 {
     struct doc_seal result = *seal;
     struct delta delta = {.id = eval->id, .seal = &result};
-    if (is_lasting(self, doc)) {
-        result.state = state;
-    } else {
-        delta.com = eval->mine;
-        delta.degraded = state == DOC_PROVISIONAL;
-    }
+    result.state = state;
     self->stats.degraded += state == DOC_PROVISIONAL;
     own_append(self, eval->stage == STAGE_VOTING ? APPEND_COM : APPEND_SEAL, &delta)->ballot =
         eval->mine;
@@ -69,7 +58,7 @@ static void begin(struct own *self, struct eval *eval, const struct doc *doc)
     doc_make_seal(doc, eval->mine, self->config.gen, self->wall_ms, &delta);
     add_history(self, eval, doc, &delta);
     if (eval->is_solo) /* its fence has no majority: its seal can get none either */
-        settle(self, eval, doc, delta.seal, DOC_PROVISIONAL);
+        settle(self, eval, delta.seal, DOC_PROVISIONAL);
     else
         own_append_owned(self, APPEND_SEAL, &delta)->ballot = eval->mine;
     eval->stage = STAGE_SEALING;
@@ -114,7 +103,7 @@ void seal_look_voting(struct own *self, struct eval *eval, const struct doc *doc
         round_go_on(self, eval, doc);
         return;
     }
-    settle(self, eval, doc, doc->seal, has_majority ? DOC_COMMITTED : DOC_PROVISIONAL);
+    settle(self, eval, doc->seal, has_majority ? DOC_COMMITTED : DOC_PROVISIONAL);
     eval->stage = STAGE_COMMITTING;
 }
 
@@ -128,8 +117,7 @@ static void tell(struct own *self, const struct eval *eval)
             continue;
         struct delta delta = {
             .id = eval->id, .seal = doc->seal, .com = doc->com, .degraded = doc->degraded};
-        struct wire_bytes bytes =
-            hold_encoded(&self->out->hold, &delta, peers_find(self, rep)->version);
+        struct wire_bytes bytes = hold_encoded(&self->out->hold, &delta);
         if (bytes.len > WIRE_DELTA_MAX)
             continue;
         struct wire_msg *msg = own_send(self, rep, WIRE_PUT);

@@ -10,8 +10,8 @@
  * leader. */
 static bool is_blocked(const struct own *self, const struct eval *eval, const struct doc *doc)
 {
-    if (!(doc->conflicts & DOC_TWO_REQUESTS) || !rules_apply(doc->req, RULE_LASTING_RESULTS) ||
-        !doc->fence || peers_reachable(self, doc->fence->ballot.owner))
+    if (!(doc->conflicts & DOC_TWO_REQUESTS) || !doc->fence ||
+        peers_reachable(self, doc->fence->ballot.owner))
         return false;
     return eval->stage == STAGE_DEAD ||
            (eval->stage == STAGE_IDLE && ballot_compare(eval->heard, own_promised(doc)) > 0);

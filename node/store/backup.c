@@ -24,7 +24,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FORMAT        4 /* Format N has documents up to version N + 3. */
+#define FORMAT        4 /* Backups of a higher format are refused. */
 #define NODE_FILE_MAX 65536
 
 struct copy {

@@ -239,7 +239,6 @@ void entry_derive(struct entry *self)
         find_sources(self);
         self->is_gone = false;
     }
-    self->version = doc_version(self->doc);
     self->has_two_requests = self->doc->conflicts & DOC_TWO_REQUESTS;
     self->derived = true;
 }
@@ -358,8 +357,6 @@ void entry_encode(const struct entry *self, struct buf *out)
     json_out_key_uint(&json, "bytes", self->bytes);
     if (self->is_gone)
         json_out_key_str(&json, "gone", self->is_purged ? "purged" : "old");
-    if (self->version > 1)
-        json_out_key_uint(&json, "version", self->version);
     if (shown.is_search)
         json_out_key_bool(&json, "search", true);
     put_flag(&json, "two_requests", self->has_two_requests);
@@ -461,8 +458,6 @@ struct entry *entry_decode(const char *text, size_t len)
     self->shown.status = shown.status;
     self->file = mem_strdup(file);
     take_shown(self, json);
-    int64_t version = json_in_int(json, "version", 1);
-    self->version = version > 0 && version < DOC_VERSION ? (unsigned)version : DOC_VERSION;
     self->derived = true;
     self->final = true;
     return self;

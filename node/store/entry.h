@@ -32,9 +32,7 @@ struct entry {
     bool sealing;             /* the file is being written */
     bool lost;                /* the file did not check */
     bool has_two_requests;    /* DOC_TWO_REQUESTS; derived */
-    unsigned version;         /* doc_version(); derived */
-    uint64_t counted;         /* its digest, as it is in the store's buckets, */
-    unsigned counted_version; /* of that version */
+    uint64_t counted;         /* its digest, as it is in the store's buckets */
     struct list *lists[LIST_FACETS]; /* those that it is in, or NULL */
     uint64_t listed_ms;              /* its order_ms in them */
     uint64_t inventory_offset;       /* of its record (inventories.c) */

@@ -42,7 +42,6 @@ static void expire_entry(struct store *self, struct entry *entry)
     entry_summarize(entry, &summary);
     const struct doc_past past = {.digest = entry->shown.digest,
                                   .created_ms = entry->shown.created_ms,
-                                  .version = entry->version,
                                   .summary = buf_str(&summary)};
     store_apply(self, &(struct delta){.id = entry->shown.id, .past = &past}, on_tombstone_logged,
                 expiry);

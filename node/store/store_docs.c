@@ -5,19 +5,10 @@
 #include "node/store/store_inner.h"
 #include "proto/base/mem.h"
 
-static unsigned version_of(const struct entry *entry)
-{
-    return entry->doc ? doc_version(entry->doc) : entry->version;
-}
-
 static void count_as(struct store *self, struct entry *entry, uint64_t digest)
 {
-    if (entry->counted)
-        docs_count(&self->digests, entry->shown.id, entry->counted_version, entry->counted);
+    docs_count(&self->digests, entry->shown.id, entry->counted ^ digest);
     entry->counted = digest;
-    entry->counted_version = version_of(entry);
-    if (digest) /* An entry that was never read has no version. */
-        docs_count(&self->digests, entry->shown.id, entry->counted_version, digest);
 }
 
 void store_count_digest(struct store *self, struct entry *entry)
@@ -40,17 +31,15 @@ static const struct doc *find(void *arg, uint64_t id)
 
 static struct docs_info info_of(const struct entry *entry)
 {
-    return (struct docs_info){.id = entry->shown.id,
-                              .digest = entry->counted,
-                              .created_ms = entry->shown.created_ms,
-                              .is_final = entry->doc ? doc_is_final(entry->doc)
-                                                     : entry->final && !entry->lost,
-                              .is_past = entry->doc ? entry->doc->past != NULL : entry->is_gone,
-                              .is_gone = entry->doc ? doc_is_gone(entry->doc) : entry->is_gone,
-                              .is_kept = entry->doc && entry->doc->req
-                                             ? entry->doc->req->hand_in.assignment != 0
-                                             : entry_is_kept(entry),
-                              .version = version_of(entry)};
+    return (struct docs_info){
+        .id = entry->shown.id,
+        .digest = entry->counted,
+        .created_ms = entry->shown.created_ms,
+        .is_final = entry->doc ? doc_is_final(entry->doc) : entry->final && !entry->lost,
+        .is_past = entry->doc ? entry->doc->past != NULL : entry->is_gone,
+        .is_gone = entry->doc ? doc_is_gone(entry->doc) : entry->is_gone,
+        .is_kept = entry->doc && entry->doc->req ? entry->doc->req->hand_in.assignment != 0
+                                                 : entry_is_kept(entry)};
 }
 
 static bool info(void *arg, uint64_t id, struct docs_info *out)
@@ -100,10 +89,7 @@ static void each_of_family(void *arg, uint64_t id, docs_info_fn *fn, void *fn_ar
     entries_each_near(&self->entries, id, visit_entry, &(struct visit){fn, fn_arg});
 }
 
-static const uint64_t *buckets(void *arg, unsigned version)
-{
-    return ((const struct store *)arg)->digests.known[version - 1];
-}
+static const uint64_t *buckets(void *arg) { return ((const struct store *)arg)->digests.buckets; }
 
 bool store_has_any_blob(const struct store *self, const struct hash *blob)
 {

@@ -19,7 +19,7 @@ void exchange_table_changed(struct swim *self)
         self->mismatch_ms = self->now_ms;
 }
 
-/* Tables go over links, which there are none of between versions. */
+/* Tables go over links, and nodes of different releases have none. */
 void exchange_want(struct swim *self, uint64_t node)
 {
     const struct member *member = table_find(self, node);

@@ -147,7 +147,7 @@ struct swim {
     struct rand rand;
     uint64_t boot;
     uint32_t faults;
-    uint32_t shash[WIRE_VERSION_MAX]; /* as in struct swim_event */
+    uint32_t shash; /* the last SWIM_SHASH */
     uint64_t now_ms;
     uint64_t wall_ms;
     uint64_t deadline_ms;
@@ -276,23 +276,10 @@ static inline bool member_is_up(const struct member *member)
     return member->record.st == WIRE_STATE_ALIVE || member->record.st == WIRE_STATE_SUSPECT;
 }
 
-/* The version of the protocol that is spoken with it; 0: none is common. With such there is no
- * work, and no news of it: what an owner is to others of its own version he is not to these. */
-static inline unsigned member_version(const struct swim *self, const struct member *member)
-{
-    return wire_version_agree(self->me->record.pv, member->record.pv);
-}
-
+/* A member of another release is probed like any other, but exchanges no news, tables or data. */
 static inline bool member_is_compatible(const struct swim *self, const struct member *member)
 {
-    return member_version(self, member) != 0;
-}
-
-/* The digest of our store that a member has to compare with its own; NULL: nobody that is known. */
-static inline uint32_t store_digest_for(const struct swim *self, const struct member *member)
-{
-    unsigned version = member ? member_version(self, member) : 0;
-    return self->shash[(version ? version : WIRE_VERSION_MAX) - 1];
+    return member->record.version == self->me->record.version;
 }
 
 /* Order of (gen, ver) against the member's. */

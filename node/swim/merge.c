@@ -102,7 +102,8 @@ static void welcome(struct swim *self, const struct wire_member *record, enum so
 static void revive(struct swim *self, struct member *member, const struct wire_member *record)
 {
     enum wire_state was = member->record.st;
-    bool grew = record->gen > member->record.gen;
+    /* An accusation may have brought the generation of an upgraded member before its record. */
+    bool grew = record->gen > member->record.gen || record->version != member->record.version;
     bool changed = table_set_attributes(member, record);
     member->is_bare = false;
     if (was == WIRE_STATE_DEAD && !grew)
@@ -152,6 +153,8 @@ void merge_alive(struct swim *self, const struct wire_member *record, enum sourc
             exchange_want(self, node);
     } else if (order == 0 && member->is_bare) {
         member->is_bare = false;
+        if (record->version != member->record.version && member_is_up(member))
+            swim_change(self, node, SWIM_RESTART);
         if (table_set_attributes(member, record)) {
             table_set(self, member, record->gen, record->ver, member->record.st);
             swim_change(self, node, SWIM_CHANGED);

@@ -157,9 +157,7 @@ void news_load(struct swim *self, const struct wire_load *load)
 
 static bool may_have_changed(const struct swim *self, const struct member *member)
 {
-    bool has_load = member->record.pv.max >= WIRE_VERSION_RUNNING; /* even without slots */
-    return member->reported_ms <= self->busy_ms ||
-           (member->load ? means_busy(member->load) : has_load);
+    return member->reported_ms <= self->busy_ms || !member->load || means_busy(member->load);
 }
 
 void news_poll_loads(struct swim *self)
@@ -171,7 +169,8 @@ void news_poll_loads(struct swim *self)
         /* Each full node begins elsewhere, because its pings also carry rumors. */
         struct member *member =
             table_find(self, alive[(self->me->node + self->polled++) % self->alive_count]);
-        if (member == self->me || !may_have_changed(self, member))
+        if (member == self->me || !member_is_compatible(self, member) ||
+            !may_have_changed(self, member))
             continue;
         struct wire_msg ping = {.kind = WIRE_PING,
                                 .ping = {.seq = ++self->seq, .target = member->node}};

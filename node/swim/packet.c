@@ -119,7 +119,7 @@ static void answer_pings(struct swim *self, const struct heard *heard)
 
 static void compare_store(struct swim *self, struct member *member, uint32_t shash)
 {
-    if (shash == store_digest_for(self, member)) {
+    if (shash == self->shash) {
         member->shash_since_ms = 0;
         return;
     }

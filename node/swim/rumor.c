@@ -112,18 +112,11 @@ static struct wire_msg message_of(struct rumor *rumor)
     return msg;
 }
 
-static unsigned version_of_news(const struct wire_msg *msg)
-{
-    unsigned version = msg->kind == WIRE_WORK ? msg->work.version : msg->fence.version;
-    return version ? version : 1;
-}
-
 /* Nobody needs to be told of himself; what is bad goes to him as buddy, ahead of all rumors. */
 static bool is_for(const struct swim *self, struct rumor *rumor, const struct member *to)
 {
     if (rumor->kind == RUMOR_NEWS)
-        return (to ? member_version(self, to) : 1) >=
-               version_of_news(&owner_of(rumor, struct news)->msg);
+        return to && member_is_compatible(self, to);
     if (!to)
         return true;
     if (rumor->kind == RUMOR_ACCUSATION)
@@ -164,13 +157,11 @@ static void pack_buddy(struct wire_packet *packet, const struct member *to)
         wire_packet_add(packet, &msg);
 }
 
-static struct wire_packet_head head_of(const struct swim *self, const struct member *to)
+static struct wire_packet_head head_of(const struct swim *self)
 {
     const struct member *me = self->me;
-    struct wire_packet_head head = {.gen = me->record.gen,
-                                    .ver = me->record.ver,
-                                    .mhash = self->mhash,
-                                    .shash = store_digest_for(self, to)};
+    struct wire_packet_head head = {
+        .gen = me->record.gen, .ver = me->record.ver, .mhash = self->mhash, .shash = self->shash};
     if (self->has_load && me->load) {
         head.has_load = true;
         head.load = *me->load;
@@ -198,7 +189,7 @@ bool rumor_send(struct swim *self, const struct wire_addr *addr, uint64_t node,
     self->packets = mem_grow(self->packets, &self->packet_capacity, self->packet_count + 1,
                              sizeof(*self->packets));
     struct wire_packet *packet = &self->packets[self->packet_count];
-    struct wire_packet_head head = head_of(self, to);
+    struct wire_packet_head head = head_of(self);
     wire_packet_init(packet, &head, WIRE_PACKET_BODY);
     if (node && needs_to(self, first, first_count))
         wire_packet_add(packet, &(struct wire_msg){.kind = WIRE_TO, .to = {node}});

@@ -257,7 +257,7 @@ static void take(struct swim *self, const struct swim_event *event)
         news_load_self(self, &event->load);
         break;
     case SWIM_SHASH:
-        memcpy(self->shash, event->shash, sizeof self->shash);
+        self->shash = event->shash;
         break;
     case SWIM_NEWS:
         on_news(self, event->msg);

@@ -135,7 +135,7 @@ enum swim_event_kind {
     SWIM_GEN_PERSISTED, /* `gen` of SWIM_PERSIST_GEN is on disk */
     SWIM_SELF,          /* own attributes are now those of `member` (node, gen, ver, st ignored) */
     SWIM_LOAD,          /* own load is now `load` (node, gen32, lseq ignored) */
-    SWIM_SHASH,         /* own store's digests are now `shash` */
+    SWIM_SHASH,         /* own store's digest is now `shash` */
     SWIM_NEWS,          /* tell everybody `msg`: WORK or FENCE */
 };
 
@@ -149,7 +149,7 @@ struct swim_event {
     struct wire_addr addr;
     struct wire_bytes bytes;
     uint32_t seq;
-    uint32_t shash[WIRE_VERSION_MAX]; /* [0]: over what version 1 of the protocol knows, … */
+    uint32_t shash;
     uint64_t gen;
     const struct wire_msg *msg;
     const struct wire_member *member;
@@ -183,7 +183,7 @@ enum swim_what {
     SWIM_REJOIN,  /* was taken for dead and is the same process: what it ran may still run */
     SWIM_RESTART, /* a new process of a member: what the old one ran is gone */
     SWIM_LEFT,    /* by itself */
-    SWIM_CHANGED, /* address, name, flags, capabilities or versions */
+    SWIM_CHANGED, /* address, name, flags or capabilities */
 };
 
 enum swim_exit {
@@ -236,11 +236,10 @@ struct swim_view {
     struct wire_member member;
     bool is_self;
     bool is_refused;           /* DEAD, by hard evidence: that process does not run */
-    bool is_compatible;        /* speaks a version that we speak; else it gets no work */
-    unsigned version;          /* spoken with it; 0: it is not compatible */
+    bool is_compatible;        /* it runs this release; otherwise it gets no work or data */
     bool agrees;               /* its last packet had our table's digest */
     uint32_t rtt_ms;           /* smoothed; 0 unknown, 1 at least when known */
-    bool has_clock;            /* false until measured, and for an earlier release */
+    bool has_clock;            /* false until measured */
     int64_t clock_ahead_ms;    /* of its wall clock over ours, within half a second */
     uint64_t heard_ms;         /* of its last packet; 0 never */
     uint64_t state_since_ms;   /* in this state */

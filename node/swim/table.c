@@ -41,15 +41,13 @@ bool table_set_attributes(struct member *member, const struct wire_member *from)
     const char *name = text_of(from->name);
     const char *address = text_of(from->address);
     bool same_texts = member->texts && !strcmp(to->name, name) && !strcmp(to->address, address);
-    bool is_same = same_texts && wire_addr_compare(&to->addr, &from->addr) == 0 &&
-                   to->http == from->http && to->pv.min == from->pv.min &&
-                   to->pv.max == from->pv.max && to->feat == from->feat &&
-                   to->flags == from->flags && to->caps.slots == from->caps.slots &&
-                   to->caps.pythons == from->caps.pythons &&
-                   to->caps.services == from->caps.services &&
-                   to->caps.release == from->caps.release &&
-                   to->caps.free_mib == from->caps.free_mib && to->caps.losses == from->caps.losses &&
-                   to->caps.hosts == from->caps.hosts && to->caps.tokens == from->caps.tokens;
+    bool is_same =
+        same_texts && wire_addr_compare(&to->addr, &from->addr) == 0 && to->http == from->http &&
+        to->version == from->version && to->flags == from->flags &&
+        to->caps.slots == from->caps.slots && to->caps.pythons == from->caps.pythons &&
+        to->caps.services == from->caps.services && to->caps.release == from->caps.release &&
+        to->caps.free_mib == from->caps.free_mib && to->caps.losses == from->caps.losses &&
+        to->caps.hosts == from->caps.hosts && to->caps.tokens == from->caps.tokens;
     if (is_same)
         return false;
     if (!same_texts) {
@@ -65,8 +63,7 @@ bool table_set_attributes(struct member *member, const struct wire_member *from)
     }
     to->addr = from->addr;
     to->http = from->http;
-    to->pv = from->pv;
-    to->feat = from->feat;
+    to->version = from->version;
     to->flags = from->flags;
     to->caps = from->caps;
     return true;

@@ -11,7 +11,6 @@ static void view(const struct swim *self, const struct member *member, struct sw
         .is_self = is_self,
         .is_refused = member->record.st == WIRE_STATE_DEAD && member->why == WIRE_WHY_REFUSED,
         .is_compatible = member_is_compatible(self, member),
-        .version = member_version(self, member),
         .agrees = is_self || member->agrees,
         .has_clock = member->has_clock,
         .clock_ahead_ms = member->clock_ahead_ms,

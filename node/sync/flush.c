@@ -12,10 +12,7 @@ static void ask_peer(struct sync *self, struct peer *peer)
     sync_send(self, peer->id, WIRE_FLUSH)->flush.rid = self->flush.rid;
 }
 
-static bool can_ask(const struct peer *peer)
-{
-    return peer->is_alive && !peer->is_silent && peer->version >= WIRE_VERSION_FLUSH;
-}
+static bool can_ask(const struct peer *peer) { return peer->is_alive && !peer->is_silent; }
 
 static bool is_awaited(const struct peer *peer) { return peer->is_alive && peer->is_asked; }
 

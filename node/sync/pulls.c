@@ -100,8 +100,7 @@ static void begin(struct sync *self, const struct pull *pull)
     *read =
         (struct read){.pull = *pull, .rid = sync_rid(self), .until_ms = self->now_ms + READ_WAIT};
     struct wire_msg *msg = sync_send(self, pull->peer, WIRE_READ);
-    msg->read = (struct wire_read){
-        .rid = read->rid, .eid = pull->id, .version = (uint8_t)self->config.version};
+    msg->read = (struct wire_read){.rid = read->rid, .eid = pull->id};
     self->stats.reads++;
     if (doc) {
         struct buf sketch = BUF_INIT;

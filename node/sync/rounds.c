@@ -34,7 +34,7 @@ void rounds_doubt_news(struct sync *self) { self->doubt_until_ms = self->now_ms 
 bool rounds_is_explained(const struct sync *self)
 {
     return self->now_ms < self->flow_until_ms && self->now_ms >= self->doubt_until_ms &&
-           self->now_ms < self->next_check_ms && !sync_has_old_peer(self);
+           self->now_ms < self->next_check_ms;
 }
 
 static struct peer *next_peer(struct sync *self)
@@ -62,16 +62,13 @@ void rounds_begin_next(struct sync *self)
     self->next_check_ms = self->now_ms + NEWS_CHECK_MS;
     self->round = (struct round){.number = ++self->last_round,
                                  .peer = peer->id,
-                                 .version = peer->version,
                                  .rid = sync_rid(self),
                                  .until_ms = self->now_ms + ROUND_WAIT};
     struct wire_msg *msg = sync_send(self, peer->id, WIRE_SYNC);
-    uint64_t *buckets =
-        mem_dup(docs->buckets(docs->arg, peer->version), DOCS_BUCKETS * sizeof *buckets);
+    uint64_t *buckets = mem_dup(docs->buckets(docs->arg), DOCS_BUCKETS * sizeof *buckets);
     msg->sync = (struct wire_sync){.rid = self->round.rid,
                                    .buckets = hold_memory(&self->out->hold, buckets),
-                                   .bucket_count = DOCS_BUCKETS,
-                                   .version = (uint8_t)peer->version};
+                                   .bucket_count = DOCS_BUCKETS};
     self->stats.rounds++;
 }
 
@@ -138,23 +135,12 @@ void rounds_pulled(struct sync *self, uint64_t number, bool is_ok)
 
 /* ---- what they have and we have not ---------------------------------------------------------- */
 
-/* It still has what was deleted here, and will until it is upgraded. */
-static bool knows_no_past(const struct sync *self, uint64_t peer, uint64_t id)
-{
-    struct docs_info info;
-    const struct docs *docs = self->config.docs;
-    const struct peer *from = sync_peer(self, peer);
-    return from && from->version < DOC_VERSION_PAST && docs->info(docs->arg, id, &info) &&
-           info.is_past;
-}
-
 static void pull_those(struct sync *self, uint64_t peer, const struct wire_diff *diff,
                        uint64_t round)
 {
     for (size_t i = 0; i < diff->have_count; i++) {
         const struct wire_digest *have = &diff->have[i];
-        if (have->eid == 0 || have->eid > ID_EVAL_MAX || sync_digest(self, have->eid) == have->dig ||
-            knows_no_past(self, peer, have->eid))
+        if (have->eid == 0 || have->eid > ID_EVAL_MAX || sync_digest(self, have->eid) == have->dig)
             continue;
         pulls_add(self,
                   &(struct pull){.id = have->eid, .peer = peer, .round = round, .dig = have->dig});
@@ -165,7 +151,6 @@ static void pull_those(struct sync *self, uint64_t peer, const struct wire_diff 
 
 struct gather {
     const uint8_t *cover;
-    unsigned version;            /* that the others speak */
     const struct wire_diff *but; /* without what is equal there; by id. Or NULL */
     struct wire_digest *found;
     size_t count, room;
@@ -188,8 +173,7 @@ static void gather(void *arg, const struct docs_info *info)
 {
     struct gather *self = arg;
     struct wire_digest mine = {.eid = info->id, .dig = info->digest};
-    if (info->digest == 0 || info->version > self->version ||
-        !covers(self->cover, docs_bucket(info->id)))
+    if (info->digest == 0 || !covers(self->cover, docs_bucket(info->id)))
         return;
     const struct wire_digest *theirs =
         self->but && self->but->have_count
@@ -215,7 +199,7 @@ static void gather_all(const struct sync *self, struct gather *out)
 static void offer(struct sync *self, uint64_t peer, const struct wire_diff *theirs)
 {
     struct wire_diff but = *theirs;
-    struct gather mine = {.cover = theirs->cover.data, .version = self->round.version, .but = &but};
+    struct gather mine = {.cover = theirs->cover.data, .but = &but};
     if (but.have_count > 0) {
         struct wire_digest *sorted = mem_dup(but.have, but.have_count * sizeof *sorted);
         qsort(sorted, but.have_count, sizeof *sorted, by_id);
@@ -330,17 +314,16 @@ static void answer(struct sync *self, uint64_t peer, uint32_t rid, uint8_t *diff
 void rounds_sync(struct sync *self, uint64_t peer, const struct wire_sync *sync)
 {
     const struct docs *docs = self->config.docs;
-    unsigned version = sync->version ? sync->version : 1;
     uint8_t differing[COVER_BYTES] = {0};
-    if (sync->bucket_count != WIRE_BUCKETS || version > self->config.version) {
+    if (sync->bucket_count != WIRE_BUCKETS) {
         self->stats.ignored++;
         return;
     }
-    const uint64_t *ours = docs->buckets(docs->arg, version);
+    const uint64_t *ours = docs->buckets(docs->arg);
     for (unsigned b = 0; b < WIRE_BUCKETS; b++)
         if (sync->buckets[b] != ours[b])
             differing[b / 8] |= (uint8_t)(1u << b % 8);
-    struct gather mine = {.cover = differing, .version = version};
+    struct gather mine = {.cover = differing};
     gather_all(self, &mine);
     hold_memory(&self->out->hold, mine.found);
     answer(self, peer, sync->rid, differing, &mine);

@@ -48,7 +48,7 @@ static bool is_sender(const struct sync *self, const struct doc *doc, const stru
         return delta->seal->ballot.owner == self->config.self &&
                (delta->seal->state != DOC_PROPOSED || delta->com.epoch > 0);
     const struct peer *leader = doc->fence ? sync_peer(self, doc->fence->ballot.owner) : NULL;
-    return bypasses_leader(delta) || !leader || !leader->is_alive || leader->version < NEWS_VERSION;
+    return bypasses_leader(delta) || !leader || !leader->is_alive;
 }
 
 /* ---- collecting ------------------------------------------------------------------------------ */
@@ -141,15 +141,12 @@ static void send_delta(struct sync *self, const struct doc *doc, const struct de
                        enum audience audience)
 {
     struct wire_delta message = {.eid = doc->id, .req = doc_req_digest(doc)};
-    /* Earlier versions read no compressed DELTA. */
-    unsigned version = sync_has_old_peer(self) ? WIRE_VERSION_MIN : NEWS_VERSION;
     for (size_t i = 0; i < self->peer_count; i++) {
         const struct peer *peer = self->peers[i];
-        if (!peer->is_alive || find_audience(doc, peer->id) != audience ||
-            !docs_is_known_to(self->config.docs, doc->id, peer->version))
+        if (!peer->is_alive || find_audience(doc, peer->id) != audience)
             continue;
         if (message.delta.len == 0)
-            message.delta = hold_encoded(&self->out->hold, delta, version);
+            message.delta = hold_encoded(&self->out->hold, delta);
         if (message.delta.len > WIRE_DELTA_MAX) {
             self->stats.dropped++;
             return;

@@ -11,7 +11,6 @@ struct sync *sync_new(const struct sync_config *config)
 {
     struct sync *self = mem_new(sizeof *self);
     self->config = *config;
-    self->config.version = config->version ? config->version : DOC_VERSION;
     self->now_ms = config->now_ms;
     self->push_ms = NEVER;
     rand_init(&self->rand, config->seed);
@@ -103,14 +102,6 @@ struct peer *sync_peer(const struct sync *self, uint64_t id)
     return byid_find(self->peers, self->peer_count, id);
 }
 
-bool sync_has_old_peer(const struct sync *self)
-{
-    for (size_t i = 0; i < self->peer_count; i++)
-        if (self->peers[i]->is_alive && self->peers[i]->version < NEWS_VERSION)
-            return true;
-    return false;
-}
-
 static struct peer *add_peer(struct sync *self, uint64_t id)
 {
     struct peer *peer = mem_new(sizeof *peer);
@@ -154,7 +145,6 @@ static void on_member(struct sync *self, const struct sync_event *event)
 {
     uint64_t id = event->peer;
     bool is_alive = event->is_ok;
-    unsigned version = event->version ? event->version : DOC_VERSION;
     struct peer *peer = sync_peer(self, id);
     if (id == self->config.self)
         return;
@@ -163,10 +153,9 @@ static void on_member(struct sync *self, const struct sync_event *event)
     if (peer->early.buckets && is_alive)
         rounds_sync(self, id, &peer->early);
     drop_early(peer);
-    bool came = is_alive && (!peer->is_alive || peer->version != version);
+    bool came = is_alive && !peer->is_alive;
     peer->is_alive = is_alive;
     peer->is_asked = peer->is_silent = false; /* a new process has no news of the old one */
-    peer->version = version;
     if (!came) /* it has ended or restarted, perhaps with unsent news */
         rounds_doubt_news(self);
     if (came) {

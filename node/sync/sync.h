@@ -16,9 +16,6 @@
  * round only every 10 s, unless news may have been lost. A reader that must not lag asks all peers
  * for their unsent news (SYNC_REFRESH).
  *
- * With a peer of an earlier version only those documents are compared and told that it knows whole
- * (doc_version()).
- *
  * Pure; see own.h for what a step is. */
 #ifndef NODE_SYNC_SYNC_H
 #define NODE_SYNC_SYNC_H
@@ -35,7 +32,6 @@ struct sync;
 struct sync_config {
     uint64_t self; /* id_node_short() */
     const struct docs *docs;
-    unsigned version; /* of the protocol, the newest that this node speaks; 0 for DOC_VERSION */
     uint64_t seed;
     uint64_t now_ms;
     enum own_mutation mutation; /* the simulator's */
@@ -66,7 +62,6 @@ struct sync_event {
     uint64_t peer;
     uint64_t token;
     bool is_ok;
-    unsigned version; /* SYNC_MEMBER: spoken with it; 0 for DOC_VERSION */
     unsigned changed;
     const struct delta *delta;
     const struct wire_msg *msg;

@@ -17,7 +17,6 @@
 #define READ_WAIT   5000 /* for the next piece */
 #define LOST_AFTER  5000 /* from a broken stream or an unanswered round, without a finished one */
 
-#define NEWS_VERSION  6     /* the first in which a leader sends its news to all peers */
 #define NEWS_SOON_MS  100   /* so that one packet has much */
 #define NEWS_BATCH_MS 1000  /* for work, to nodes that are no replicas */
 #define NEWS_FLOW_MS  3000  /* so long after some work, more of it is expected */
@@ -46,7 +45,6 @@ struct peer {
     bool is_silent; /* see flush.c */
     /* From this time it counts as lost, until a round with it has finished; 0: no fault. */
     uint64_t lost_ms;
-    unsigned version;
     struct wire_sync early; /* came before the peer was a member; owns its buckets, or has none */
 };
 
@@ -54,7 +52,6 @@ struct peer {
 struct round {
     uint64_t number; /* 0: none */
     uint64_t peer;
-    unsigned version; /* what it knows is compared */
     uint32_t rid;
     uint32_t next_seq;
     enum wire_store store; /* of the peer */
@@ -144,7 +141,6 @@ struct append *sync_append(struct sync *self, struct delta *delta);
 uint32_t sync_rid(struct sync *self);
 struct peer *sync_peer(const struct sync *self, uint64_t id);
 uint64_t sync_digest(const struct sync *self, uint64_t id); /* 0: there is none */
-bool sync_has_old_peer(const struct sync *self); /* a live one before NEWS_VERSION */
 
 /* rounds.c */
 void rounds_begin_next(struct sync *self);

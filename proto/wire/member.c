@@ -5,12 +5,6 @@
 
 #include <string.h>
 
-uint8_t wire_version_agree(struct wire_versions a, struct wire_versions b)
-{
-    uint8_t spoken = a.max < b.max ? a.max : b.max;
-    return spoken >= a.min && spoken >= b.min ? spoken : 0;
-}
-
 const char *wire_state_name(enum wire_state state)
 {
     static const char *const names[WIRE_STATE_COUNT] = {"alive", "suspect", "dead", "left"};

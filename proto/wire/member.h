@@ -17,29 +17,10 @@
 #define WIRE_NAME_MAX    63  /* bytes, as is the next one */
 #define WIRE_ADDRESS_MAX 300 /* host:port as shown to people */
 
-/* Versions of the protocol that one side speaks, both ends included; min >= 1. */
-struct wire_versions {
-    uint8_t min;
-    uint8_t max;
-};
-
-/* What a version changed is in docs/reference/messages.md. */
-#define WIRE_VERSION_MIN 1
-#define WIRE_VERSION_MAX 11
-#define WIRE_VERSIONS    ((struct wire_versions){WIRE_VERSION_MIN, WIRE_VERSION_MAX})
-
-#define WIRE_VERSION_KEEPS    2 /* the first that knows `keep` of a RESULT */
-#define WIRE_VERSION_SESSIONS 2 /* the first that runs several modules in one slot */
-#define WIRE_VERSION_WORKERS  4 /* the first that knows workers, and the least that they speak */
-#define WIRE_VERSION_RUNNING  8 /* the first with `wire_load.running` and `wire_progress.has_slot` */
-#define WIRE_VERSION_FLUSH    8 /* the first that responds to FLUSH */
-#define WIRE_VERSION_ABSENT   8 /* the first that reads ABSENT */
-#define WIRE_VERSION_ACTIVITY 10 /* the first that reads all of `wire_progress.activity` */
-#define WIRE_WORKER_VERSIONS  ((struct wire_versions){WIRE_VERSION_WORKERS, WIRE_VERSION_MAX})
-
-/* Returns the version that two sides speak with each other: the smaller of the two largest, or 0
- * when their ranges do not meet. Symmetric. */
-uint8_t wire_version_agree(struct wire_versions a, struct wire_versions b);
+/* The version of the protocol. Each release has its own, so that nodes of different releases refuse
+ * each other. They still see each other as members, in order to report why they share no work or
+ * data. So the datagrams of membership and HELLO must stay readable for all releases. */
+#define WIRE_VERSION 12
 
 /* In the order in which they win inside one (gen, ver). */
 enum wire_state {
@@ -60,16 +41,9 @@ enum wire_flag {
     WIRE_FLAG_SICK = 8,     /* failed its self-check: has no slots, but still stores and leads */
 };
 
-enum wire_feature {
-    WIRE_FEATURE_CALLS = 1, /* runs scripts for others: CALL */
-    WIRE_FEATURE_PARCELS = 2, /* gives others its environments: SEEK */
-    WIRE_FEATURE_COPIES = 4,  /* takes files and roles over from other nodes: KEEP */
-};
-
 enum wire_architecture { WIRE_X86_64 = 1, WIRE_AARCH64, WIRE_OTHER_ARCHITECTURE };
 
-/* All but the slots are 0 where they are not known: an earlier release neither says them nor passes
- * them on. */
+/* Each field but `slots` is 0 if it is unknown. */
 struct wire_caps {
     uint16_t slots;
     uint8_t python;       /* the minor version of the default Python 3 */
@@ -93,8 +67,7 @@ struct wire_member {
     enum wire_state st;  /* WIRE_STATE_ALIVE in an ALIVE message */
     struct wire_addr addr; /* of the mesh: UDP and TCP; never none */
     uint16_t http;         /* port of the API; 0 none */
-    struct wire_versions pv;
-    uint32_t feat;  /* bits of features; unknown ones mean nothing */
+    uint8_t version;       /* its WIRE_VERSION */
     uint32_t flags; /* enum wire_flag; unknown ones mean nothing */
     struct wire_caps caps;
     const char *name;    /* a label, at most WIRE_NAME_MAX; need not be unique */

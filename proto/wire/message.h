@@ -88,7 +88,7 @@ enum wire_kind {
     WIRE_SYNC = 66,
     WIRE_DIFF = 67,
     WIRE_DELTA = 68,
-    WIRE_GET = 72, /* 70 and 71 were used by version 1 */
+    WIRE_GET = 72,
     WIRE_DATA = 73,
     WIRE_BLOB_ERR = 74,
     WIRE_SUBMIT = 76,
@@ -237,14 +237,12 @@ struct wire_work { /* also NOWORK on streams */
     uint32_t queued; /* 0: withdrawn */
     uint32_t seq;    /* the owner's count of its news of `eid`: rumors overtake each other, and
                         under one fence the larger is the newer */
-    uint8_t version; /* for nodes that speak this version or a later one; 0: for all */
 };
 
 struct wire_fence_news {
     uint64_t eid;
     struct ballot fence;
-    uint64_t gen;    /* the owner's */
-    uint8_t version; /* as in WORK */
+    uint64_t gen; /* the owner's */
 };
 
 /* ---- streams: the link, members -------------------------------------------------------------- */
@@ -253,8 +251,7 @@ struct wire_hello { /* the first message each way */
     struct id_node node;
     uint64_t gen;
     uint64_t boot;
-    struct wire_versions pv;
-    uint32_t feat;
+    uint8_t version; /* WIRE_VERSION */
     const char *name;
     const char *cluster;
 };
@@ -371,8 +368,6 @@ struct wire_read {
     uint32_t rid; /* the asker's number for the question; the answer repeats it */
     uint64_t eid;
     struct wire_bytes sketch; /* what the asker has already (node/doc/doc_sketch.h); or none */
-    uint8_t version; /* that the asker speaks: what only later ones know is not there for him; 0: 1
-                      */
 };
 
 /* What is in no document: sent by the owner before the DOC that answers a READ. */
@@ -476,12 +471,11 @@ struct wire_sync {
     uint32_t rid;
     const uint64_t *buckets;
     size_t bucket_count; /* WIRE_BUCKETS */
-    uint8_t version;     /* they are over the documents that it knows; 0: 1 */
 };
 
 /* How the sender of a DIFF describes its store (node/sync/catch_up.h). */
 enum wire_store {
-    WIRE_STORE_FILLED,    /* it has the data of the mesh, or runs an earlier release */
+    WIRE_STORE_FILLED,    /* it has the data of the mesh */
     WIRE_STORE_SEARCHING, /* it has not finished its first copy, and misses some node */
     WIRE_STORE_FOUNDING,  /* it has asked all nodes that it knows of, and all are empty */
 };

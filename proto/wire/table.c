@@ -1,5 +1,5 @@
-/* The messages, field by field, in their order on the wire. New fields go to the end of a list.
- * Version 1 had further fields at the end of some; a new field must not take their place. */
+/* The messages, field by field, in their order on the wire. Other releases read the datagrams of
+ * membership and HELLO, so these may change only by new fields at the end of a list. */
 #include "proto/base/mem.h"
 #include "proto/wire/shape.h"
 
@@ -93,7 +93,7 @@
  * in memory than on the wire; what later versions add to it does not count. */
 #define PART_SHAPE(name_, struct_, ...) GROWN_SHAPE(name_, struct_, 0, __VA_ARGS__)
 
-/* One whose last `newer_` elements came after version 1, and may be missing. */
+/* One whose last `newer_` elements may be missing. */
 #define GROWN_SHAPE(name_, struct_, newer_, ...) \
     static const struct shape_field name_##_fields[] = {__VA_ARGS__};                              \
     static const struct shape name_ = {.name = #name_,                                             \
@@ -111,7 +111,14 @@
 #define WORK(s, f) WORK_EVAL(s, f), PART(s, f.ballot, fence), U32(s, f.p), U32(s, f.m), U16(s, f.n)
 
 PART_SHAPE(fence, ballot, U32(ballot, epoch), ID(ballot, owner));
-PART_SHAPE(versions, wire_versions, U8(wire_versions, min), U8(wire_versions, max));
+
+/* On the wire, a version is a range. Both ends are written from one byte, which gets the upper end
+ * when it is read. */
+struct version {
+    uint8_t number;
+};
+PART_SHAPE(range, version, U8(version, number), U8(version, number));
+
 GROWN_SHAPE(caps, wire_caps, 11, U16(wire_caps, slots), GONE, GONE, U64(wire_caps, pythons),
             U8(wire_caps, python), U8(wire_caps, architecture), U32(wire_caps, compilers),
             U8(wire_caps, tier), U32(wire_caps, services), U32(wire_caps, release),
@@ -119,8 +126,8 @@ GROWN_SHAPE(caps, wire_caps, 11, U16(wire_caps, slots), GONE, GONE, U64(wire_cap
             U32(wire_caps, tokens));
 PART_SHAPE(member, wire_member, NODE(wire_member, node), U64(wire_member, gen),
            U32(wire_member, ver), ENUM(wire_member, st, WIRE_STATE_COUNT - 1),
-           ADDR(wire_member, addr), U16(wire_member, http), PART(wire_member, pv, versions),
-           U32(wire_member, feat), U32(wire_member, flags), PART(wire_member, caps, caps),
+           ADDR(wire_member, addr), U16(wire_member, http), PART(wire_member, version, range), GONE,
+           U32(wire_member, flags), PART(wire_member, caps, caps),
            TEXT(wire_member, name, WIRE_NAME_MAX), TEXT(wire_member, address, WIRE_ADDRESS_MAX));
 PART_SHAPE(absent_node, wire_absent_node, ID(wire_absent_node, node), U64(wire_absent_node, gen),
            U32(wire_absent_node, returns), ENUM(wire_absent_node, status, WIRE_RETIRED),
@@ -130,15 +137,15 @@ PART_SHAPE(absent_node, wire_absent_node, ID(wire_absent_node, node), U64(wire_a
 PART_SHAPE(ref, wire_ref, WORK_IDS(wire_ref));
 PART_SHAPE(done, wire_done, U32(wire_done, p), U32(wire_done, m), FENCE(wire_done),
            U16(wire_done, n));
-GROWN_SHAPE(job, wire_job_ref, 9, WORK_IDS(wire_job_ref), ID(wire_job_ref, plan),
-            U32(wire_job_ref, est_ms), U16(wire_job_ref, session), U8(wire_job_ref, turn),
-            U8(wire_job_ref, order), BOOL(wire_job_ref, follows_loss), ID(wire_job_ref, lost_on),
-            U8(wire_job_ref, repeats), U32(wire_job_ref, failures), U32(wire_job_ref, alike),
-            U8(wire_job_ref, shortfall));
+PART_SHAPE(job, wire_job_ref, WORK_IDS(wire_job_ref), ID(wire_job_ref, plan),
+           U32(wire_job_ref, est_ms), U16(wire_job_ref, session), U8(wire_job_ref, turn),
+           U8(wire_job_ref, order), BOOL(wire_job_ref, follows_loss), ID(wire_job_ref, lost_on),
+           U8(wire_job_ref, repeats), U32(wire_job_ref, failures), U32(wire_job_ref, alike),
+           U8(wire_job_ref, shortfall));
 PART_SHAPE(running, wire_running, WORK_EVAL(wire_running, work), U32(wire_running, work.p),
            U32(wire_running, work.m), PART(wire_running, work.ballot, fence),
            U16(wire_running, work.n), U32(wire_running, elapsed_ms), U8(wire_running, phase));
-GROWN_SHAPE(attempt, wire_attempt, 1, WORK_IDS(wire_attempt), ID(wire_attempt, node),
+PART_SHAPE(attempt, wire_attempt, WORK_IDS(wire_attempt), ID(wire_attempt, node),
            U32(wire_attempt, elapsed_ms), U32(wire_attempt, passed), U32(wire_attempt, failed),
            U32(wire_attempt, errors), U32(wire_attempt, skipped), U8(wire_attempt, repeats));
 PART_SHAPE(clone, wire_clone, U32(wire_clone, p), U8(wire_clone, phase), U64(wire_clone, bytes),
@@ -157,13 +164,11 @@ FIELDS(left, ID(wire_rumor, node), U64(wire_rumor, gen), U32(wire_rumor, ver));
 FIELDS(load, ID(wire_load, node), U32(wire_load, gen32), U32(wire_load, lseq),
        U8(wire_load, free_slots), U32(wire_load, eta_ms), GONE, U16(wire_load, queued),
        {.type = SHAPE_GONE_LIST}, U16(wire_load, running), U16(wire_load, preparing));
-FIELDS(work, EVAL(wire_work), FENCE(wire_work), U32(wire_work, queued), U32(wire_work, seq),
-       U8(wire_work, version));
-FIELDS(fence_news, EVAL(wire_fence_news), FENCE(wire_fence_news), U64(wire_fence_news, gen),
-       U8(wire_fence_news, version));
+FIELDS(work, EVAL(wire_work), FENCE(wire_work), U32(wire_work, queued), U32(wire_work, seq));
+FIELDS(fence_news, EVAL(wire_fence_news), FENCE(wire_fence_news), U64(wire_fence_news, gen));
 
 FIELDS(hello, NODE(wire_hello, node), U64(wire_hello, gen), ID(wire_hello, boot),
-       PART(wire_hello, pv, versions), U32(wire_hello, feat), TEXT(wire_hello, name, WIRE_NAME_MAX),
+       PART(wire_hello, version, range), GONE, TEXT(wire_hello, name, WIRE_NAME_MAX),
        TEXT(wire_hello, cluster, WIRE_NAME_MAX));
 FIELDS(bye, U8(wire_bye, reason));
 FIELDS(error, U32(wire_error, rid), U16(wire_error, code), TEXT(wire_error, text, WIRE_TEXT_MAX));
@@ -199,8 +204,7 @@ FIELDS(progress, WORK(wire_progress, work), U32(wire_progress, passed), U32(wire
        BOOL(wire_progress, activity.is_import), CHARS(wire_progress, activity.line));
 FIELDS(stands, EVAL(wire_stands), FENCE(wire_stands), PART(wire_stands, work, ref));
 
-FIELDS(read, U32(wire_read, rid), EVAL(wire_read), BYTES(wire_read, sketch, WIRE_SKETCH_MAX),
-       U8(wire_read, version));
+FIELDS(read, U32(wire_read, rid), EVAL(wire_read), BYTES(wire_read, sketch, WIRE_SKETCH_MAX));
 FIELDS(live, EVAL(wire_live), FENCE(wire_live), BOOL(wire_live, preparing),
        LIST(wire_live, attempts, attempt_count, WIRE_RUNNING_MAX, attempt),
        LIST(wire_live, clones, clone_count, WIRE_CLONES_MAX, clone), U8(wire_live, step),
@@ -225,7 +229,7 @@ FIELDS(put_ok, U32(wire_put_ok, rid), EVAL(wire_put_ok), BYTES(wire_put_ok, delt
 FIELDS(put_low, U32(wire_put_low, rid), EVAL(wire_put_low), FENCE(wire_put_low),
        U8(wire_put_low, why));
 FIELDS(sync, U32(wire_sync, rid), GONE,
-       MANY(SHAPE_BUCKETS, wire_sync, buckets, bucket_count, WIRE_BUCKETS), U8(wire_sync, version));
+       MANY(SHAPE_BUCKETS, wire_sync, buckets, bucket_count, WIRE_BUCKETS));
 FIELDS(diff, U32(wire_diff, rid), U32(wire_diff, seq), BOOL(wire_diff, more),
        BYTES(wire_diff, cover, WIRE_BUCKETS / 8),
        MANY(SHAPE_DIGESTS, wire_diff, have, have_count, WIRE_DIGESTS_MAX), U8(wire_diff, store));

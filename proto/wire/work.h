@@ -100,7 +100,7 @@ struct work {
     uint8_t order;     /* enum work_order; set only on that node, too */
     uint8_t shortfall; /* with WORK_SECOND: that of the first node; 0 if this turn is final */
     bool follows_loss; /* an earlier attempt began and was lost; set only on that node, too */
-    uint64_t lost_on;  /* with `follows_loss`: that attempt's node, or 0 from an older leader */
+    uint64_t lost_on;  /* with `follows_loss`: that attempt's node */
     struct repeats repeats; /* of the module, in all its attempts */
     struct ballot ballot;
 };

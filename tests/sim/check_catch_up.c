@@ -21,7 +21,6 @@ void check_catch_up_begins(struct sim *self, const struct sim_node *node)
                                           .life = node->life,
                                           .peer = i,
                                           .peer_id = peer->id,
-                                          .version = node->is_old || peer->is_old ? 1 : DOC_VERSION,
                                           .eval = peer->disk.docs[d]->id,
                                           .is_final = doc_is_final(peer->disk.docs[d])});
     }
@@ -45,8 +44,7 @@ static bool is_due(const struct sim *self, const struct sim_node *node,
     struct swim_view view;
     if (debt->node != node->index || debt->life != node->life || was_damaged(self, debt))
         return false;
-    const struct doc *theirs = disk_find(&self->nodes[debt->peer].disk, debt->eval);
-    return theirs && doc_version(theirs) <= debt->version &&
+    return disk_find(&self->nodes[debt->peer].disk, debt->eval) &&
            swim_member(mesh_members(node->mesh), debt->peer_id, &view) &&
            view.member.st <= WIRE_STATE_SUSPECT;
 }

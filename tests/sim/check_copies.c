@@ -12,7 +12,7 @@ static bool can_keep(const struct sim_node *node)
 {
     struct swim_view view;
     return node->is_up && swim_member(mesh_members(node->mesh), node->id, &view) &&
-           (view.member.feat & WIRE_FEATURE_COPIES) && !wire_member_is_worker(&view.member);
+           !wire_member_is_worker(&view.member);
 }
 
 /* A node that has another request under this id (check_is_torn()) has no document for the files. */

@@ -142,7 +142,7 @@ static bool has_seal(const struct doc *doc, struct ballot ballot)
  * long. */
 static void check_commit(struct sim *self, struct sim_node *node, const struct doc *doc)
 {
-    struct ballot ballot = doc->com.epoch > 0 ? doc->com : doc->seal->ballot;
+    struct ballot ballot = doc->seal->ballot;
     struct check_fence *fence = check_fence_of(self, doc->id, ballot);
     struct sim_eval *eval = load_find(self, doc->id);
     if (fence->is_committed || !doc->fence || !eval)
@@ -179,8 +179,7 @@ static bool has_twin(const struct sim *self, uint64_t eval)
     return false;
 }
 
-/* I8: only a provisional result is ever replaced. Without `is_lasting`, a provisional result may also
- * replace another one, as the remark on such a request says. */
+/* I8: only a provisional result is ever replaced. */
 static void check_done(struct sim *self, struct sim_node *node, const struct doc *doc)
 {
     struct sim_eval *eval = load_find(self, doc->id);
@@ -188,7 +187,7 @@ static void check_done(struct sim *self, struct sim_node *node, const struct doc
         return;
     eval->finals |= 1u << node->index;
     if (doc_is_provisional(doc)) {
-        if ((eval->committed >> node->index & 1) && eval->req.switches.is_lasting)
+        if (eval->committed >> node->index & 1)
             check_violation(self, "I8", "%s has made the result of %" PRIu64 " provisional",
                             node->label, doc->id);
         return;
@@ -222,7 +221,7 @@ static bool is_commit_lost(const struct sim *self, const struct sim_eval *eval)
 void check_lasting(struct sim *self, const struct sim_node *node, const struct doc *doc)
 {
     const struct sim_eval *eval = load_find(self, doc->id);
-    if (!eval || !eval->is_done_seen || !eval->req.switches.is_lasting || doc->past || !doc_is_final(doc))
+    if (!eval || !eval->is_done_seen || doc->past || !doc_is_final(doc))
         return;
     if (doc_is_provisional(doc) && is_commit_lost(self, eval))
         return;
@@ -230,15 +229,6 @@ void check_lasting(struct sim *self, const struct sim_node *node, const struct d
         SOMETIMES(TWINS);
     else if (doc->conflicts || eval->has_two_results || check_vector(doc->seal) != eval->vector)
         check_violation(self, "I8", "%s ends with another result of %" PRIu64 ", or a false warning",
-                        node->label, doc->id);
-}
-
-/* I21: it would drop keys of it, and never agree with others again. */
-static void check_version(struct sim *self, const struct sim_node *node, const struct doc *doc)
-{
-    const struct sim_eval *eval = load_find(self, doc->id);
-    if (node->is_old && eval && doc_req_version(&eval->req) > 1)
-        check_violation(self, "I21", "%s got %" PRIu64 ", which it does not know whole",
                         node->label, doc->id);
 }
 
@@ -261,7 +251,6 @@ void check_joined(struct sim *self, struct sim_node *node, const struct doc *doc
 {
     sim_mix(self, doc->digest);
     check_past(self, node, doc);
-    check_version(self, node, doc);
     check_shown_modules(self, node, doc);
     if (doc->fence && (changed & DOC_CHANGED_FENCE))
         check_fence(self, node, doc);

@@ -64,7 +64,7 @@ static void check_shown(struct sim *self, const struct sim_node *node, uint64_t 
         SOMETIMES(EVIDENCE_SHARED);
     } else if (may_be_alone(self, node, evidence)) {
         SOMETIMES(EVIDENCE_ALONE);
-    } else if (maker && !maker->is_gone && self->options.mode != SIM_UPGRADE) {
+    } else if (maker && !maker->is_gone) {
         check_violation(self, "I20", "%s shows a result of %" PRIu64 " that one node could prove",
                         node->label, eval);
     }

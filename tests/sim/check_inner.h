@@ -75,7 +75,6 @@ struct check_loss { /* see damage.h */
 struct check_debt { /* a document that a peer had when a node started */
     unsigned node, peer;
     uint32_t life;
-    unsigned version; /* that the two spoke then */
     uint64_t peer_id, eval;
     bool is_final;
 };

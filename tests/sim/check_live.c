@@ -149,8 +149,6 @@ static bool evals_are_done(struct sim *self, const char **id, struct buf *why)
 {
     for (size_t i = 0; i < self->eval_count; i++) {
         struct sim_eval *eval = &self->evals[i];
-        if (!eval->req.switches.is_lasting && check_is_torn(self, eval->id))
-            continue;
         if (eval->is_probe && !eval->is_acked) {
             buf_printf(why, "%" PRIu64 " was submitted and is not acknowledged", eval->id);
             *id = "L2";
@@ -236,7 +234,7 @@ static bool secrets_are_gone(const struct sim *self, struct buf *why)
 
 static uint64_t root_of(const struct sim *self, const struct sim_node *node)
 {
-    uint64_t root = docs_root(&node->docs, DOC_VERSION);
+    uint64_t root = docs_root(&node->docs);
     for (size_t i = 0; i < node->disk.doc_count; i++)
         if (check_is_torn(self, node->disk.docs[i]->id))
             root ^= node->disk.docs[i]->digest;

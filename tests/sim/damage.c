@@ -50,7 +50,7 @@ void damage_records(struct sim *self, struct sim_node *node, uint64_t eval)
         doc_split(doc, copy_without_results, rest);
     }
     if (self->options.mutation == OWN_COUNT_LOST)
-        docs_count(&node->disk.digests, eval, doc_version(doc), doc->digest);
+        docs_count(&node->disk.digests, eval, doc->digest);
     disk_replace(&node->disk, doc, rest);
     check_forget(self, node);
 }

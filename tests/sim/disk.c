@@ -59,8 +59,7 @@ static void info_of(const struct doc *doc, struct docs_info *out)
                               .created_ms = doc->req ? doc->req->created_ms : 0,
                               .is_final = doc_is_final(doc),
                               .is_past = doc->past != NULL,
-                              .is_gone = doc_is_gone(doc),
-                              .version = doc_version(doc)};
+                              .is_gone = doc_is_gone(doc)};
 }
 
 static bool docs_info_fn_(void *arg, uint64_t id, struct docs_info *out)
@@ -90,10 +89,10 @@ static void docs_each_fn(void *arg, docs_info_fn *fn, void *fn_arg)
     }
 }
 
-static const uint64_t *docs_buckets_fn(void *arg, unsigned version)
+static const uint64_t *docs_buckets_fn(void *arg)
 {
     const struct sim_node *node = arg;
-    return node->disk.digests.known[version - 1];
+    return node->disk.digests.buckets;
 }
 
 static bool docs_has_blob_fn(void *arg, const struct hash *blob)
@@ -196,11 +195,11 @@ void disk_replace(struct sim_disk *disk, struct doc *doc, struct doc *by_owned)
     size_t at = 0;
     while (disk->docs[at] != doc)
         at++;
-    docs_count(&disk->digests, doc->id, doc_version(doc), doc->digest);
+    docs_count(&disk->digests, doc->id, doc->digest);
     doc_free(doc);
     disk->docs[at] = by_owned;
     if (by_owned)
-        docs_count(&disk->digests, by_owned->id, doc_version(by_owned), by_owned->digest);
+        docs_count(&disk->digests, by_owned->id, by_owned->digest);
     else
         memmove(&disk->docs[at], &disk->docs[at + 1],
                 (--disk->doc_count - at) * sizeof(struct doc *));
@@ -218,15 +217,14 @@ void disk_let_go(struct sim *self, struct sim_node *node, struct doc *doc)
     struct sim_disk *disk = &node->disk;
     const struct doc_past past = {.digest = doc->digest,
                                   .created_ms = doc->req ? doc->req->created_ms : 0,
-                                  .version = doc_version(doc),
                                   .summary = "{}"};
     unsigned changed;
     struct err err = ERR_INIT;
-    docs_count(&disk->digests, doc->id, doc_version(doc), doc->digest);
+    docs_count(&disk->digests, doc->id, doc->digest);
     if (doc_apply(doc, &(struct delta){.id = doc->id, .past = &past}, &changed, &err) != 0)
         check_violation(self, "I24", "%s cannot let go: %s", node->label, err.text);
     doc_drop_content(doc);
-    docs_count(&disk->digests, doc->id, doc_version(doc), doc->digest);
+    docs_count(&disk->digests, doc->id, doc->digest);
 }
 
 /* Joins one line's JSON into what is durable. */
@@ -248,9 +246,9 @@ static enum err_code join(struct sim *self, struct sim_node *node, const char *j
             mem_grow(disk->docs, &disk->doc_room, disk->doc_count + 1, sizeof(struct doc *));
         disk->docs[disk->doc_count++] = doc;
     }
-    docs_count(&disk->digests, doc->id, doc_version(doc), doc->digest);
+    docs_count(&disk->digests, doc->id, doc->digest);
     int rc = doc_apply(doc, &delta, changed, &err);
-    docs_count(&disk->digests, doc->id, doc_version(doc), doc->digest);
+    docs_count(&disk->digests, doc->id, doc->digest);
     if (rc != 0) {
         SOMETIMES(CONFLICT);
         return err.code;

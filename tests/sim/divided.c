@@ -5,7 +5,6 @@
 
 #include "node/score/summary.h"
 #include "proto/base/mem.h"
-#include "tests/lib/switches.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -16,7 +15,6 @@ void divided_request(const struct sim *self, struct doc_req *req)
 {
     if (self->options.is_scripted || sim_hash3(self->options.seed, 6, 4, 0) % 3 != 0)
         return;
-    req->switches.rules = DOC_RULES;
     req->options.dist = DOC_DIST_LOAD;
 }
 

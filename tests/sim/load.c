@@ -111,19 +111,11 @@ void load_check_answers(struct sim *self)
 
 static const char *const names[] = {"one", "two", "three", "four"};
 
-/* Some requests have the rules of the previous release. */
-static bool is_new(const struct sim *self, const struct sim_eval *eval)
-{
-    if (self->options.mode == SIM_UPGRADE)
-        return eval->id % 12 == 0;
-    return self->options.is_scripted || eval->id % 5 != 0;
-}
-
 void load_give_key(struct sim_eval *eval)
 {
     eval->is_keyed = true;
     eval->req.key = "key";
-    eval->req.key_hash = eval->req.switches.version ? eval->id : 0;
+    eval->req.key_hash = eval->has_derived_id ? 0 : eval->id;
 }
 
 struct sim_eval *load_make(struct sim *self, unsigned projects)
@@ -134,32 +126,30 @@ struct sim_eval *load_make(struct sim *self, unsigned projects)
     eval->id = 1 + (sim_hash3(self->options.seed, 8, self->eval_count, self->next_eval) &
                     (ID_EVAL_MAX - 1));
     eval->request = eval;
+    eval->has_derived_id = !self->options.is_scripted && eval->id % 5 == 0;
     eval->arena = arena_new(1024);
+    bool has_count = !self->options.is_scripted && eval->id % 7 < 2;
     struct doc_project *list = arena_take_array(eval->arena, projects, sizeof *list);
     for (unsigned p = 0; p < projects; p++) {
         uint64_t chance = sim_hash3(self->options.seed, eval->id, p, 9);
-        list[p] = (struct doc_project){.name = names[p], .source = "projects.zip", .files = 3,
-                                       .test_files = 3};
+        list[p] = (struct doc_project){.name = names[p],
+                                       .source = "projects.zip",
+                                       .files = 3,
+                                       .test_files = has_count ? 3 : 0};
         if (chance % 12 == 0)
             list[p].failure = "no tests";
         else
             list[p].bundle = hash_of(&chance, sizeof chance);
     }
-    eval->req = (struct doc_req){
-        .switches.is_lasting = self->options.mode != SIM_UPGRADE || eval->id % 6 == 0,
-        .switches.version = is_new(self, eval) ? DOC_VERSION : 0,
-        .kind = DOC_ZIP,
-        .name = "projects.zip",
-        .options = {.timeout_s = 10,
-                    .has_strict_requirements = self->options.mode == SIM_UPGRADE && eval->id % 3 == 0},
-        .body = hash_of(&eval->id, sizeof eval->id),
-        .projects = list,
-        .project_count = projects};
+    eval->req = (struct doc_req){.kind = DOC_ZIP,
+                                 .name = "projects.zip",
+                                 .options = {.timeout_s = 10},
+                                 .body = hash_of(&eval->id, sizeof eval->id),
+                                 .projects = list,
+                                 .project_count = projects};
     pythons_request(self, &eval->req);
     divided_request(self, &eval->req);
-    enum rule newest = eval->id % 7 < 2 ? RULE_FIRST_UPLOAD : RULE_ORDER_BY_LENGTH;
-    if (is_new(self, eval) && !self->options.is_scripted && eval->id % 7 < 4)
-        rules_store(rules_with(rules_of_request(&eval->req), newest), &eval->req);
+    rules_store(&eval->req);
     return eval;
 }
 
@@ -297,7 +287,7 @@ static void submit(struct sim *self, struct sim_eval *eval)
     if (!eval)
         return;
     struct sim_node *node = any_node(self);
-    if (!node || (node->is_old && doc_req_version(&eval->req) > 1)) {
+    if (!node) {
         plan_act(self, self->now_us + SIM_S, USER_SUBMIT, eval->id, 0);
         return;
     }
@@ -591,7 +581,7 @@ void load_init(struct sim *self)
     for (unsigned i = 0; i < swarm->evals; i++) {
         struct sim_eval *eval = load_make(self, (unsigned)sim_draw(&self->user_rand, 1, 3));
         eval->is_keyed = sim_chance(&self->user_rand, 300000);
-        if (eval->is_keyed && eval->req.switches.version)
+        if (eval->is_keyed && !eval->has_derived_id)
             load_give_key(eval);
         uint64_t at = sim_draw(&self->user_rand, SIM_S, swarm->fault_us);
         plan_act(self, at, USER_SUBMIT, eval->id, 0);

@@ -27,7 +27,6 @@ static const struct mutant {
     {"no-preread-no-grace", .mutation = OWN_NO_PREREAD_NO_GRACE, .mode = SIM_PART,
      .scenario = "preread"},
     {"no-adoption", .mutation = OWN_NO_ADOPTION, .mode = SIM_CRASH, .scenario = "adoption"},
-    {"old-order", .mutation = OWN_OLD_ORDER, .scenario = "minority"},
     {"no-promise", .mutation = OWN_NO_PROMISE, .mode = SIM_PART, .scenario = "promise"},
     {"no-resend", .mutation = OWN_NO_RESEND, .mode = SIM_CRASH, .scenario = "resend"},
     {"forget-early", .mutation = OWN_FORGET_EARLY, .mode = SIM_PERM, .budget = 60,

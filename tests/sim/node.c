@@ -58,8 +58,6 @@ void node_init(struct sim *self, unsigned index)
         node->memory = (struct lineage_memory){.is_known = true, .slots = 6};
     node->clock.drift_ppm = (int64_t)sim_draw(&node->rand, 0, 400) - 200;
     node->clock.wall_ms = (int64_t)sim_draw(&node->rand, 0, 1200000) - 600000;
-    node->is_old = self->options.mode == SIM_UPGRADE && !workers_is_one(self, node) &&
-                   sim_hash3(self->options.seed, 30, index, 0) % 2;
     disk_init(self, node);
     node->docs = disk_docs(node);
     node_boot(self, index);
@@ -134,18 +132,6 @@ static struct lineage_memory recall(void *arg, const struct doc *doc, uint32_t p
     return node->memory;
 }
 
-/* Some come back with the next release; in the calm all do. */
-static struct wire_versions draw_versions(const struct sim *self, struct sim_node *node)
-{
-    bool is_time = self->is_calm || sim_hash3(self->options.seed, 31, node->index, node->life) % 2;
-    if (node->is_old && node->life > 1 && is_time) {
-        SOMETIMES(UPGRADED);
-        SIM_CHART(self, "%s is upgraded", node->label);
-        node->is_old = false;
-    }
-    return node->is_old ? (struct wire_versions){1, 1} : WIRE_VERSIONS;
-}
-
 /* The --join of a full node names all full nodes, with one name. */
 static void plan_catch_up(struct sim *self, struct sim_node *node, struct mesh_config *config)
 {
@@ -175,11 +161,10 @@ static void start(struct sim *self, struct sim_node *node)
                                  .gen = node->gen,
                                  .addr = node->addr,
                                  .http = PORT,
-                                 .pv = draw_versions(self, node),
+                                 .version = WIRE_VERSION,
                                  .caps = {.slots = (uint16_t)node->slots},
                                  .name = node->label,
                                  .address = node->address};
-    member.feat = node->is_old ? 0 : WIRE_FEATURE_COPIES;
     pythons_announce(self, node, &member.caps);
     workers_announce(self, node, &member);
     struct mesh_config config = {.self = member,

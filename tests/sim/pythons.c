@@ -4,7 +4,6 @@
 #include "tests/sim/jobs.h"
 
 #include "proto/base/mem.h"
-#include "tests/lib/switches.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -13,8 +12,7 @@ static const char *const versions[] = {"3.11", "3.9"};
 
 static bool has_pythons(const struct sim *self)
 {
-    return self->options.mode != SIM_UPGRADE && !self->options.is_scripted &&
-           sim_hash3(self->options.seed, 3, 11, 9) % 4 == 0;
+    return !self->options.is_scripted && sim_hash3(self->options.seed, 3, 11, 9) % 4 == 0;
 }
 
 /* The first two nodes have one version each, the others either or both. */
@@ -55,7 +53,6 @@ void pythons_request(const struct sim *self, struct doc_req *req)
 {
     if (!has_pythons(self))
         return;
-    req->switches.rules = DOC_RULES;
     req->pythons = (struct doc_words){versions, countof(versions)};
 }
 

@@ -18,8 +18,8 @@ const char *resolver_choose(const struct sim *self, const struct sim_node *node,
                             const struct work *chore)
 {
     const struct doc *doc = disk_find(&node->disk, chore->eval);
-    if (self->options.mode == SIM_UPGRADE || self->options.is_scripted ||
-        sim_hash3(self->options.seed, 33, 1, 2) % 2 || !doc || !doc->req || doc->req->search)
+    if (self->options.is_scripted || sim_hash3(self->options.seed, 33, 1, 2) % 2 || !doc ||
+        !doc->req || doc->req->search)
         return NULL;
     const struct doc_set *known = doc_find_set(doc, name_list(chore->p), NULL);
     for (size_t i = 0; known && i < countof(resolutions); i++)

@@ -283,7 +283,7 @@ static void start_node(struct world *self, size_t index)
     node->member = (struct wire_member){
         .gen = 1,
         .addr = wire_addr_v4((const uint8_t[4]){10, 0, 0, 1}, (uint16_t)(index + 1)),
-        .pv = is_worker ? WIRE_WORKER_VERSIONS : WIRE_VERSIONS,
+        .version = WIRE_VERSION,
         .flags = is_worker ? WIRE_FLAG_WORKER : 0,
         .caps = {.slots = is_worker},
         .name = "worker-0000",

@@ -121,7 +121,7 @@ static uint64_t hand_in(struct sim *sim, unsigned at, size_t student)
         ledger_admit(&snapshot.ledger, &snapshot.ledger.rows[student], now_ms, NULL))
         return 0;
     struct ledger_place place =
-        ledger_next_place(&snapshot.ledger, &snapshot.ledger.rows[student], now_ms, false);
+        ledger_next_place(&snapshot.ledger, &snapshot.ledger.rows[student], now_ms);
     struct sim_eval *eval = load_make(sim, 1);
     struct doc_project *project = arena_take(eval->arena, sizeof *project);
     *project = (struct doc_project){

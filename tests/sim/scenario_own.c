@@ -162,7 +162,7 @@ void play_twins(struct sim *sim)
 {
     scenario_wait(sim, 3 * SIM_S);
     struct sim_eval *eval = load_make(sim, 1);
-    eval->req.switches.version = 0;
+    eval->has_derived_id = true;
     sim->swarm.has_dates = sim->options.seed % 2;
     for (unsigned half = 0; half <= 2; half += 2) {
         for (unsigned n = 0; n < sim->node_count; n++)
@@ -185,7 +185,7 @@ void play_twins_meet(struct sim *sim)
 {
     scenario_wait(sim, 3 * SIM_S);
     struct sim_eval *eval = load_make(sim, 2);
-    eval->req.switches.version = sim->options.seed % 2 ? 0 : DOC_VERSION;
+    eval->has_derived_id = sim->options.seed % 2;
     load_give_key(eval);
     sim->swarm.has_dates = true;
     for (unsigned n = 0; n < 2; n++)

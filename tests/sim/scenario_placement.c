@@ -30,7 +30,6 @@ static const struct sim_eval *submit_project(struct sim *sim, unsigned at)
                                     .bundle = hash_of(&eval->id, sizeof eval->id)};
     eval->req.projects = project;
     eval->req.pythons.count = 0;
-    rules_store(rules_with(rules_of_request(&eval->req), RULE_FIRST_UPLOAD), &eval->req);
     load_submit(sim, eval, at);
     return eval;
 }

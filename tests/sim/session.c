@@ -321,7 +321,7 @@ static enum next_act decide_next(const struct sim *self, const struct sim_node *
     uint64_t chance = job_hash(self, node, work);
     enum outcome outcome = draw_outcome(self, node, work);
     struct repeat_policy policy = {
-        .order = next_run_order(work->order, doc_own_tests_have(doc->req, RULE_ORDER_BY_LENGTH)),
+        .order = next_run_order(work->order, !doc->req->search && !doc_has_given_tests(doc->req)),
         .is_never_alone = work->eval % 4 == 0,
         .is_short_suite = job->step % 2 == 0,
         .is_quiet = job->is_quiet || work->turn == WORK_SECOND};

@@ -40,7 +40,6 @@ enum sim_mode {
     SIM_PERM,     /* and some never come back */
     SIM_DISK,     /* and some come back without what they had */
     SIM_BLACKOUT, /* and all die at once */
-    SIM_UPGRADE,  /* some speak an earlier version, until they are upgraded */
     SIM_MODES
 };
 
@@ -210,7 +209,6 @@ struct sim_node {
     bool is_host_down; /* silent, where a dead process alone is refused */
     bool is_gone;      /* for ever */
     bool is_leaving;   /* in order, to come back */
-    bool is_old;       /* speaks the first version alone */
     bool is_joining;   /* durable: its first copy is unfinished */
     uint64_t drained_gen;   /* of its last process that has begun to drain */
     uint64_t refreshed;     /* the token of its last MESH_REFRESHED */
@@ -290,6 +288,7 @@ struct sim_eval {
     uint64_t holders[SIM_NODES_MAX +
                      DOC_REPS_MAX]; /* ids of nodes that had it when it was acknowledged */
     size_t holder_count;
+    bool has_derived_id; /* its id is the hash of its key, as that of an assignment is */
     bool cancel_wanted, cancel_acked;
     bool purge_wanted, purge_acked; /* deleted everywhere */
     uint64_t purged_at;             /* the node that said so */
@@ -443,7 +442,7 @@ void load_effect(struct sim *self, struct sim_node *node, const struct mesh_effe
 void load_check_answers(struct sim *self);
 struct sim_eval *load_find(struct sim *self, uint64_t eval);
 struct sim_eval *load_make(struct sim *self, unsigned projects);
-void load_give_key(struct sim_eval *eval); /* an Idempotency-Key, under the rules of its version */
+void load_give_key(struct sim_eval *eval); /* an Idempotency-Key */
 struct sim_eval *load_make_git(struct sim *self, unsigned projects);
 struct sim_eval *load_make_again(struct sim *self, unsigned projects);
 struct sim_eval *load_make_search(struct sim *self);

@@ -10,7 +10,7 @@ from simulator import FULL, sanitized, seeds
 
 pytestmark = pytest.mark.ci
 
-MODES = ("crash", "part", "perm", "disk", "blackout", "upgrade")
+MODES = ("crash", "part", "perm", "disk", "blackout")
 COUNT = 400 if FULL else 10
 
 
@@ -65,7 +65,7 @@ def test_every_wait_has_a_reason_and_an_end(scenario):
 
 
 def test_a_repository_whose_token_was_lost_with_its_holders_ends():
-    assert seeds("--seed", 980336, "--count", 1)[0] == 1
+    assert seeds("--mode", "perm", "--seed", 980336, "--count", 1)[0] == 1
 
 
 @pytest.mark.parametrize("seed", (24, 41, 77))

@@ -17,8 +17,6 @@ void workers_announce(const struct sim *self, struct sim_node *node, struct wire
     bool has_no_tests = self->options.workers > 0 && sim_hash3(self->options.seed, 40, 0, 0) % 2;
     if (workers_is_one(self, node)) {
         member->flags = WIRE_FLAG_WORKER;
-        member->pv = WIRE_WORKER_VERSIONS;
-        member->feat = 0;
     } else if (has_no_tests) {
         node->slots = member->caps.slots = 0;
     }

@@ -12,8 +12,7 @@
 #define HOLD_US       (OWN_PATIENCE_MS * SIM_MS)
 #define CALM_WATCH_US (500 * SIM_MS)
 
-static const char *const mode_names[SIM_MODES] = {"crash", "part",     "perm",
-                                                  "disk",  "blackout", "upgrade"};
+static const char *const mode_names[SIM_MODES] = {"crash", "part", "perm", "disk", "blackout"};
 
 const char *sim_mode_name(enum sim_mode mode) { return mode_names[mode]; }
 
@@ -130,7 +129,7 @@ static void begin_calm(struct sim *self)
     for (unsigned i = 0; i < self->all_count; i++) {
         struct sim_node *node = &self->nodes[i];
         node->paused_until_us = 0;
-        if (node->disk.has_failed || node->is_old)
+        if (node->disk.has_failed)
             node_crash(self, i, NODE_KILLED);
         if (!node->is_gone && !node->is_up && !node->is_booting)
             node_boot(self, i);

@@ -102,7 +102,7 @@ static void meet(unsigned k)
                              .alive = {.node = node_k(k),
                                        .gen = 7,
                                        .addr = addr_k(k),
-                                       .pv = WIRE_VERSIONS,
+                                       .version = WIRE_VERSION,
                                        .caps = {.slots = 2},
                                        .name = "n",
                                        .address = "n:5001"}};
@@ -123,7 +123,7 @@ static void begin(void)
     mesh = mesh_new(&(struct mesh_config){.self = {.node = node_k(SELF),
                                                    .gen = 7,
                                                    .addr = addr_k(SELF),
-                                                   .pv = WIRE_VERSIONS,
+                                                   .version = WIRE_VERSION,
                                                    .caps = {.slots = 2},
                                                    .name = "n",
                                                    .address = "n:5001"},

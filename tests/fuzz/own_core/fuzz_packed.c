@@ -12,7 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     owned_buf sent = BUF_INIT, first = BUF_INIT, second = BUF_INIT;
     if (packed_decode(&(struct wire_bytes){.data = data, .len = size}, &delta, NULL))
         return 0;
-    packed_encode(&delta, PACKED_VERSION, &sent);
+    packed_encode(&delta, &sent);
     struct wire_bytes bytes = {.data = (const uint8_t *)buf_str(&sent), .len = sent.len};
     if (packed_decode(&bytes, &back, NULL))
         __builtin_trap();

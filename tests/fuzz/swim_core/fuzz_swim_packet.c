@@ -29,7 +29,7 @@ static void begin(void)
     swim = swim_new(&(struct swim_config){.self = {.node = node_k(SELF),
                                                    .gen = 7,
                                                    .addr = addr_k(SELF),
-                                                   .pv = WIRE_VERSIONS,
+                                                   .version = WIRE_VERSION,
                                                    .name = "n",
                                                    .address = "n:5001"},
                                           .timing = SWIM_TIMING,

@@ -85,7 +85,8 @@ static inline struct wire_msg hello_of(uint8_t number)
 {
     struct wire_msg msg = {
         .kind = WIRE_HELLO,
-        .hello = {.gen = 1, .boot = 7, .pv = WIRE_VERSIONS, .name = "hand", .cluster = "school"}};
+        .hello = {
+            .gen = 1, .boot = 7, .version = WIRE_VERSION, .name = "hand", .cluster = "school"}};
     memset(msg.hello.node.bytes, number, sizeof msg.hello.node.bytes);
     return msg;
 }

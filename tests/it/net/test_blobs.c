@@ -112,7 +112,7 @@ static struct hash give(struct peer_node *to, size_t len, const char *ext)
     return hash_of(bytes.data, len);
 }
 
-static atomic_bool trusts_files; /* nodes serve unverified files, as earlier releases do */
+static atomic_bool trusts_files; /* nodes serve unverified files */
 
 /* The linker puts the second function in place of blob_file_open() (tests/CMakeLists.txt). */
 __typeof__(blob_file_open) __real_blob_file_open, __wrap_blob_file_open;

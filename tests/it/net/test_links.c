@@ -19,7 +19,6 @@ static void frames_arrive_in_order_over_one_link(void **unused)
     assert_int_equal(net_stats(a.net).links_opened, 1);
     assert_int_equal(net_stats(b.net).links_accepted, 1);
     assert_true(a.up_nid == b.id && b.up_nid == a.id);
-    assert_true(b.features == 5 && b.version == WIRE_VERSION_MAX);
     assert_string_equal(b.name, "node");
     assert_int_equal(say(&b, &a, 7, 4), 0); /* the same link, back */
     until(a.frames == 1);
@@ -209,7 +208,7 @@ static void other_versions_and_clusters_part(void **unused)
     struct node a, b, c;
     struct net_config two = world_config(2), three = world_config(3);
     start(&a, 1);
-    two.versions = (struct wire_versions){WIRE_VERSION_MAX + 1, WIRE_VERSION_MAX + 2};
+    two.version = WIRE_VERSION + 1;
     three.cluster = "street";
     start_with(&b, &two, "127.0.0.1:0");
     start_with(&c, &three, "127.0.0.1:0");

@@ -9,7 +9,7 @@ static void a_hello_that_does_not_fit_is_told_why(void **unused)
 
     struct hand old = hand_connect(&a);
     until(hand_read(&old) && link_is_open(old.link));
-    hello.hello.pv = (struct wire_versions){200, 201};
+    hello.hello.version = WIRE_VERSION - 1;
     hand_send(&old, &hello);
     until(hand_read(&old) && old.ended);
     assert_true(old.last == WIRE_ERR && old.reason == WIRE_ERR_VERSION);

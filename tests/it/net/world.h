@@ -52,8 +52,6 @@ struct node {
     size_t ups, downs;
     enum net_down down;
     uint64_t up_nid, down_nid;
-    uint8_t version;
-    uint32_t features;
     char name[64];
     size_t probes;
     uint32_t probe_seq;
@@ -96,8 +94,6 @@ static inline void world_up(void *arg, uint64_t nid, const struct net_hello *hel
     struct node *self = arg;
     self->ups++;
     self->up_nid = nid;
-    self->version = hello->version;
-    self->features = hello->features;
     (void)snprintf(self->name, sizeof self->name, "%s", hello->name);
 }
 
@@ -194,7 +190,7 @@ static inline int end_world(void **unused)
 static inline struct net_config world_config(uint8_t number)
 {
     struct net_config config = {
-        .gen = 1, .cluster = "school", .name = "node", .versions = WIRE_VERSIONS, .features = 5};
+        .gen = 1, .cluster = "school", .name = "node", .version = WIRE_VERSION};
     rand_system(&config.boot, sizeof config.boot);
     memset(config.nid.bytes, number, sizeof config.nid.bytes);
     return config;

@@ -501,7 +501,7 @@ static void what_is_let_go_stays_in_the_totals(void **unused)
     struct docs docs;
     store_docs(store, &docs);
     struct sums before = sums_now();
-    uint64_t root = docs_root(&docs, DOC_VERSION);
+    uint64_t root = docs_root(&docs);
     assert_int_equal(store_let_go(store, &(struct eviction_eval_rules){0}), 0);
     size_t rounds = 0;
     for (; store_let_go(store, &(struct eviction_eval_rules){.cutoff_ms = UINT64_MAX}) > 0; rounds++)
@@ -513,7 +513,7 @@ static void what_is_let_go_stays_in_the_totals(void **unused)
         assert_null(store_find(store, 3, NULL));
         struct sums after = sums_now();
         assert_memory_equal(&after, &before, sizeof before);
-        assert_true(docs_root(&docs, DOC_VERSION) == root); /* others need not hear of it */
+        assert_true(docs_root(&docs) == root); /* others need not hear of it */
         said_up_to(3, WORLD_STEPS);
         store_flush(store);
         if (life == 1) {

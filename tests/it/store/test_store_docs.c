@@ -14,8 +14,7 @@ struct sum {
 static void add(void *arg, const struct docs_info *info)
 {
     struct sum *self = arg;
-    assert_int_equal(info->version, world_version(info->id));
-    docs_count(&self->digests, info->id, info->version, info->digest);
+    docs_count(&self->digests, info->id, info->digest);
     self->count++;
     self->final += info->is_final;
 }
@@ -29,15 +28,13 @@ static uint64_t checked_root(size_t count, size_t final)
     docs.each(docs.arg, add, &sum);
     assert_int_equal(sum.count, count);
     assert_int_equal(sum.final, final);
-    for (unsigned i = 0; i < DOC_VERSION; i++)
-        assert_memory_equal(sum.digests.known[i], docs.buckets(docs.arg, i + 1),
-                            sizeof sum.digests.known[i]);
+    assert_memory_equal(sum.digests.buckets, docs.buckets(docs.arg), sizeof sum.digests.buckets);
     for (uint64_t id = 1; id <= count; id++) {
         struct docs_info info;
         assert_true(docs.info(docs.arg, id, &info));
         assert_true(docs.find(docs.arg, id)->digest == info.digest);
     }
-    return docs_root(&docs, DOC_VERSION);
+    return docs_root(&docs);
 }
 
 static void digests_are_kept_over_joins_files_and_lives(void **unused)
@@ -169,9 +166,9 @@ static void what_is_damaged_differs_until_it_is_brought_back(void **unused)
     struct docs docs;
     struct docs_info info;
     store_docs(store, &docs);
-    assert_true(docs_root(&docs, DOC_VERSION) == before); /* nobody has looked */
+    assert_true(docs_root(&docs) == before); /* nobody has looked */
     assert_null(docs.find(docs.arg, 1));
-    assert_true(docs_root(&docs, DOC_VERSION) == 0);
+    assert_true(docs_root(&docs) == 0);
     assert_false(docs.info(docs.arg, 1, &info));
     assert_false(store_repairing(store));
     said_up_to(1, WORLD_STEPS);

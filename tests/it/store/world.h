@@ -137,9 +137,6 @@ static inline struct doc_rec world_rec(uint32_t m)
                             .tally = {.passed = 2}};
 }
 
-/* Of the protocol, that knows the evaluation. */
-static inline unsigned world_version(uint64_t id) { return id % 4 == 0 ? 2 : 1; }
-
 /* The `step`th thing that is said of an evaluation: submit, clone and plan, four results, seal. */
 #define WORLD_STEPS 7
 static inline const struct delta *say(struct statement *self, uint64_t id, unsigned step)
@@ -149,7 +146,6 @@ static inline const struct delta *say(struct statement *self, uint64_t id, unsig
         self->req = (struct doc_req){.created_ms = 1790000000000 + id,
                                      .kind = DOC_GIT,
                                      .name = "class",
-                                     .options = {.has_strict_requirements = world_version(id) == 2},
                                      .projects = world_projects,
                                      .project_count = 1};
         self->fence = (struct doc_fence){

@@ -81,7 +81,7 @@ static void who_lets_go_stays_equal_to_who_does_not(void **unused)
         doc_drop_content(a);
         assert_true(doc_is_gone(a) && !doc_is_purged(a));
         assert_int_equal(a->digest, digest);
-        assert_int_equal(doc_version(a), 2);
+        assert_int_equal(a->past->version, 2);
         pull(a, b); /* nobody asks, since they are equal; and if: */
         assert_true(doc_is_gone(a));
         assert_int_equal(a->digest, digest);

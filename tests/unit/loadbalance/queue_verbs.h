@@ -33,13 +33,6 @@ static inline void peer(uint64_t id, uint32_t slots, uint32_t rtt_us)
         .kind = QUEUE_PEER, .peer = id, .load = {.slots = slots, .free = slots, .rtt_us = rtt_us}});
 }
 
-static inline void peer_with_sessions(uint64_t id, uint32_t slots)
-{
-    step((struct queue_event){.kind = QUEUE_PEER,
-                              .peer = id,
-                              .load = {.slots = slots, .free = slots, .has_sessions = true}});
-}
-
 static inline void evaluation(uint64_t id)
 {
     step((struct queue_event){

@@ -635,8 +635,7 @@ static void sim_up(struct sim *self, uint32_t n)
                                            .peer = sim_peer(n),
                                            .load = {.slots = self->config.slots,
                                                     .free = self->config.slots,
-                                                    .rtt_us = n == 0 ? 0 : rtt_us,
-                                                    .has_sessions = true}};
+                                                    .rtt_us = n == 0 ? 0 : rtt_us}};
     sim_schedule(self, event, self->now_ms + (n == 0 ? 0 : sim_latency(self)));
 }
 
@@ -787,10 +786,9 @@ static void sim_take_over(struct sim *self)
         .self = sim_peer(1), .seed = 99, .prepare_ms = self->config.is_cold ? 2000 : 1});
     for (uint32_t n = 0; n < self->config.nodes; n++)
         if (self->nodes[n].is_known)
-            sim_queue_step(self, (struct queue_event){
-                                     .kind = QUEUE_PEER,
-                                     .peer = sim_peer(n),
-                                     .load = {.slots = self->config.slots, .has_sessions = true}});
+            sim_queue_step(self, (struct queue_event){.kind = QUEUE_PEER,
+                                                      .peer = sim_peer(n),
+                                                      .load = {.slots = self->config.slots}});
     for (uint32_t e = 0; e < self->eval_count; e++) {
         if (self->evals[e]->at_ms + 50 < self->now_ms)
             sim_add(self, e, true);

@@ -21,7 +21,7 @@ static void claim_chores_alone(uint64_t node)
 /* The only slot of A runs project 0; nobody has project 1. */
 static void given_a_full_node(void)
 {
-    peer_with_sessions(A, 1);
+    peer(A, 1, 0);
     evaluation(1);
     project(1, 0);
     project(1, 1);
@@ -34,7 +34,7 @@ static void a_full_node_leaves_a_project_to_an_idle_one(void **unused)
 {
     (void)unused;
     given_a_full_node();
-    peer_with_sessions(B, 1);
+    peer(B, 1, 0);
     claim_chores_alone(A);
     assert_int_equal(assigned_count(), 0);
     project(1, 2); /* more than B can start */
@@ -44,8 +44,8 @@ static void a_full_node_leaves_a_project_to_an_idle_one(void **unused)
 
 static void expect_help_after_a_preparation(void)
 {
-    peer_with_sessions(B, 1);
-    peer_with_sessions(C, 1);
+    peer(B, 1, 0);
+    peer(C, 1, 0);
     claim_chore(B, 1, NULL, 0);
     assert_int_equal(assigned_count(), 0);
     passes(1200);

@@ -7,7 +7,7 @@ static void the_longest_goes_first(void **unused)
 {
     (void)unused;
     peer(A, 4, 0);
-    given_modules((uint32_t[]){10, 500, 30}, 3);
+    given_modules((uint32_t[]){2000, 50000, 6000}, 3);
     claim(A, 1, 2);
     assert_int_equal(assigned_count(), 2);
     assert_int_equal(assigned(0).m, 1);
@@ -19,10 +19,10 @@ static void the_longest_goes_first(void **unused)
 static void a_guess_goes_before_a_measured_one_of_the_same_length(void **unused)
 {
     (void)unused;
-    peer(A, 1, 0);
+    peer(A, 2, 0);
     evaluation(1);
-    const struct queue_module list[] = {{.m = 0, .estimate_ms = 50, .is_measured = true},
-                                        {.m = 1, .estimate_ms = 50}};
+    const struct queue_module list[] = {{.m = 0, .estimate_ms = 5000, .is_measured = true},
+                                        {.m = 1, .estimate_ms = 5000}};
     step((struct queue_event){
         .kind = QUEUE_ADD_MODULES, .eval = 1, .modules = list, .module_count = 2});
     claim(A, 1, 1);
@@ -32,11 +32,11 @@ static void a_guess_goes_before_a_measured_one_of_the_same_length(void **unused)
 static void the_longest_of_all_ready_projects_goes_first(void **unused)
 {
     (void)unused;
-    peer(A, 1, 0);
+    peer(A, 8, 0);
     evaluation(1);
-    modules(1, 0, (uint32_t[]){100, 50}, 2);
-    modules(1, 1, (uint32_t[]){200, 70}, 2);
-    modules(1, 7, (uint32_t[]){900}, 1); /* not ready there */
+    modules(1, 0, (uint32_t[]){10000, 5000}, 2);
+    modules(1, 1, (uint32_t[]){20000, 7000}, 2);
+    modules(1, 7, (uint32_t[]){90000}, 1); /* not ready there */
     static const uint32_t expected[][2] = {{1, 0}, {0, 0}, {1, 1}, {0, 1}};
     for (size_t i = 0; i < countof(expected); i++) {
         claim(A, 1, 1);
@@ -51,7 +51,7 @@ static void the_one_that_is_behind_is_served_first(void **unused)
 {
     (void)unused;
     uint32_t estimates[8] = {3000, 3000, 3000, 3000, 3000, 3000, 3000, 3000};
-    peer(A, 8, 0);
+    peer(A, 16, 0);
     evaluation(1);
     modules(1, 0, estimates, 8);
     evaluation(2);
@@ -84,8 +84,8 @@ static void a_project_is_got_ready_once_and_its_modules_go_there(void **unused)
     prepared(A, chore, 800);
     modules(1, 0, (uint32_t[]){100, 200}, 2);
     claim_chore(A, 1, all_ready, 1);
-    assert_int_equal(assigned(0).m, 1);
-    claim_chore(B, 1, NULL, 0); /* 100 ms are left, a preparation takes 800 */
+    assert_int_equal(assigned_count(), 2);
+    claim_chore(B, 1, NULL, 0); /* 300 ms are left, a preparation takes 800 */
     assert_int_equal(assigned_count(), 0);
     assert_non_null(said(WIRE_NOWORK));
 }
@@ -118,12 +118,12 @@ static void another_node_helps_where_it_gains_more_than_it_costs(void **unused)
 static void no_chore_while_enough_is_ready(void **unused)
 {
     (void)unused;
-    peer(A, 1, 0);
+    peer(A, 2, 0);
     evaluation(1);
-    modules(1, 0, (uint32_t[]){5000, 4000}, 2);
+    modules(1, 0, (uint32_t[]){9000, 8000}, 2);
     project(1, 1);
     claim_chore(A, 1, all_ready, 1);
-    assert_int_equal(assigned_count(), 1); /* 4 s are left, a preparation takes 1 s */
+    assert_int_equal(assigned_count(), 1); /* 4 s are left for each slot, a preparation takes 1 s */
     claim_chore(A, 1, all_ready, 1);
     assert_int_equal(assigned_count(), 2);
     assert_int_equal(assigned(1).m, WORK_CHORE);
@@ -395,11 +395,17 @@ static void claims_are_cheap_however_long_the_queue(void **unused)
         modules(1, p, estimates, COUNT / PROJECTS);
     }
     uint64_t began_us = clock_mono_us();
-    for (size_t i = 0; i < COUNT; i++) {
+    for (size_t i = 0, done = 0; done < COUNT; i++) {
+        struct work session[WIRE_WORK_MAX];
         claim(100 + i % NODES, 1, 1);
-        struct work work = assigned(0);
-        ends(100 + i % NODES, work, WORK_DONE, BLAME_NONE);
-        over(work);
+        size_t count = assigned_count();
+        assert_true(count > 0);
+        for (size_t k = 0; k < count; k++)
+            session[k] = assigned(k);
+        for (size_t k = 0; k < count; k++, done++) {
+            ends(100 + i % NODES, session[k], WORK_DONE, BLAME_NONE);
+            over(session[k]);
+        }
     }
     uint64_t took_us = clock_mono_us() - began_us;
     printf("  %.0f assignments a second\n", COUNT * 1e6 / (double)(took_us + 1));

@@ -36,8 +36,8 @@ static void a_result_that_never_becomes_durable_is_run_again(void **unused)
 static void a_runner_that_dies_twice_is_the_modules_doing(void **unused)
 {
     (void)unused;
-    peer(A, 1, 0);
-    given_modules((uint32_t[]){10, 900}, 2);
+    peer(A, 2, 0);
+    given_modules((uint32_t[]){5000, 9000}, 2);
     claim(A, 1, 1);
     ends(A, assigned(0), WORK_LOST, BLAME_TESTS);
     assert_null(gave_up());
@@ -159,7 +159,7 @@ static void one_node_alone_proves_nothing(void **unused)
 static void two_suspects_never_run_on_one_node(void **unused)
 {
     (void)unused;
-    given_modules((uint32_t[]){900, 800}, 2);
+    given_modules((uint32_t[]){9000, 8000}, 2);
     peer(OWNER, 1, 0);
     for (uint64_t id = A; id <= B; id += B - A) {
         peer(id, 2, 0);
@@ -313,7 +313,7 @@ static void a_dropped_evaluation_is_stopped_everywhere(void **unused)
     peer(A, 1, 0);
     peer(B, 1, 0);
     peer(C, 1, 0);
-    given_modules((uint32_t[]){100, 90, 80}, 3);
+    given_modules((uint32_t[]){10000, 9000, 8000}, 3);
     claim(A, 1, 1);
     claim(B, 1, 1);
     step((struct queue_event){.kind = QUEUE_DROP, .eval = 1});

@@ -14,8 +14,8 @@ static void given_a_deferred_module(uint32_t finished_ms)
     const struct queue_module list[] = {{.m = 0, .estimate_ms = 9000},
                                         {.m = 1, .estimate_ms = 9000},
                                         {.m = 2, .estimate_ms = 9000}};
-    peer_with_sessions(A, 1);
-    peer_with_sessions(B, 2);
+    peer(A, 1, 0);
+    peer(B, 2, 0);
     evaluation(1);
     step((struct queue_event){.kind = QUEUE_ADD_MODULES,
                               .eval = 1,

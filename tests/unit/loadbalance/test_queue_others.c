@@ -292,7 +292,7 @@ static void a_project_waits_a_minute_for_a_sound_node(void **unused)
 static void only_a_module_that_had_begun_follows_a_loss(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 1);
+    peer(A, 1, 0);
     given_modules((uint32_t[]){10, 10}, 2);
     claim(A, 1, 1);
     assert_int_equal(assigned_count(), 2);
@@ -303,7 +303,7 @@ static void only_a_module_that_had_begun_follows_a_loss(void **unused)
     assert_false(said(WIRE_ASSIGN)->msg.assign.work[0].follows_loss);
     begins(A, assigned(0));
     lost(A, QUEUE_DIED);
-    peer_with_sessions(B, 2);
+    peer(B, 2, 0);
     claim(B, 1, 2);
     assert_int_equal(assigned_count(), 2);
     for (size_t i = 0; i < 2; i++) {

@@ -90,7 +90,7 @@ static const struct wire_job_ref *job(size_t index)
 static void a_small_project_is_one_session(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 4);
+    peer(A, 4, 0);
     given_equal_modules(20, 50);
     claim(A, 1, 4);
     assert_int_equal(assigned_count(), 20);
@@ -105,7 +105,7 @@ static void small_projects_begin_by_their_whole_length(void **unused)
     (void)unused;
     static const uint32_t estimates[][4] = {
         {900, 10, 10, 10}, {600, 600, 600, 600}, {9000, 1, 1, 1}};
-    peer_with_sessions(A, 1);
+    peer(A, 1, 0);
     evaluation(1);
     for (uint32_t p = 0; p < countof(estimates); p++) {
         project(1, p);
@@ -120,8 +120,8 @@ static void small_projects_begin_by_their_whole_length(void **unused)
 static void a_large_one_is_cut_in_the_order_of_its_plan(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 2);
-    peer_with_sessions(B, 2);
+    peer(A, 2, 0);
+    peer(B, 2, 0);
     given_equal_modules(320, 100); /* 32 s on four slots */
     claim(A, 1, 2);
     assert_int_equal(assigned_count(), 40 + 35);
@@ -136,7 +136,7 @@ static void a_large_one_is_cut_in_the_order_of_its_plan(void **unused)
 static void a_module_that_is_worth_a_share_runs_alone(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 2);
+    peer(A, 2, 0);
     given_modules((uint32_t[]){100, LEAST, 100, 9000, 100}, 5);
     claim(A, 1, 2);
     assert_int_equal(assigned_count(), 5);
@@ -153,7 +153,7 @@ static void a_module_that_is_worth_a_share_runs_alone(void **unused)
 static void the_most_urgent_module_goes_first_with_others_of_its_project(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 3);
+    peer(A, 3, 0);
     given_modules((uint32_t[]){2000, 2000, 2000, 2000, 2000, 2000, 2000, 2000, 2500, 2000}, 10);
     project(1, 1); /* more is to come */
     claim(A, 1, 1);
@@ -167,8 +167,8 @@ static void the_most_urgent_module_goes_first_with_others_of_its_project(void **
 static void the_last_project_is_shared_out_to_its_end(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 1);
-    peer_with_sessions(B, 1);
+    peer(A, 1, 0);
+    peer(B, 1, 0);
     given_modules((uint32_t[]){2000, 5000, 9000, 2000}, 4);
     claim(A, 1, 1);
     assert_int_equal(assigned_count(), 1);
@@ -183,7 +183,7 @@ static void the_last_project_is_shared_out_to_its_end(void **unused)
 static void a_session_is_of_one_project(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 2);
+    peer(A, 2, 0);
     evaluation(1);
     modules(1, 0, (uint32_t[]){100, 50}, 2);
     modules(1, 1, (uint32_t[]){200, 70}, 2);
@@ -195,23 +195,13 @@ static void a_session_is_of_one_project(void **unused)
     assert_int_equal(job(2)->session, 2);
 }
 
-static void a_node_of_the_first_release_gets_one_for_each_slot(void **unused)
-{
-    (void)unused;
-    peer(A, 4, 1000);
-    given_equal_modules(20, 50);
-    claim(A, 1, 2);
-    assert_int_equal(assigned_count(), 2);
-    assert_int_equal(job(1)->session, 0);
-}
-
 /* ---- what becomes of it ---------------------------------------------------------------------- */
 
 static void what_was_left_goes_to_any_node_and_is_no_loss(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 1);
-    peer_with_sessions(B, 1);
+    peer(A, 1, 0);
+    peer(B, 1, 0);
     given_equal_modules(3, 100);
     for (size_t i = 0; i < (size_t)3 * QUEUE_ATTEMPTS_MAX; i++) {
         uint64_t node = i % 2 ? A : B;
@@ -228,7 +218,7 @@ static void what_was_left_goes_to_any_node_and_is_no_loss(void **unused)
 static void what_was_lost_before_runs_alone(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 1);
+    peer(A, 1, 0);
     given_equal_modules(3, 100);
     claim(A, 1, 1);
     struct work works[] = {assigned(0), assigned(1), assigned(2)};
@@ -251,14 +241,14 @@ static void starts(uint64_t node, struct work work, uint32_t ms)
 static void a_start_is_measured(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 1);
+    peer(A, 1, 0);
     given_equal_modules(12, 200);
     claim(A, 1, 1);
     assert_int_equal(assigned_count(), 12);
     struct work first = assigned(0);
     now += 12000;
     starts(A, first, 12000);
-    peer_with_sessions(B, 1);
+    peer(B, 1, 0);
     claim(B, 1, 1);
     assert_int_equal(assigned_count(), 0);
 }
@@ -266,11 +256,11 @@ static void a_start_is_measured(void **unused)
 static void who_takes_over_gets_less_by_its_start(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 1);
+    peer(A, 1, 0);
     given_equal_modules(21, 1000);
     claim(A, 1, 1);
     starts(A, assigned(0), 8000);
-    peer_with_sessions(B, 1);
+    peer(B, 1, 0);
     claim(B, 1, 1);
     assert_int_equal(assigned_count(), 6); /* and 14 stay */
 }
@@ -282,7 +272,7 @@ static void a_wrong_guess_is_corrected_by_the_first_results(void **unused)
     struct queue_module list[41];
     for (uint32_t m = 0; m < countof(list); m++)
         list[m] = (struct queue_module){.m = m, .estimate_ms = 30};
-    peer_with_sessions(A, 4);
+    peer(A, 4, 0);
     evaluation(1);
     step((struct queue_event){
         .kind = QUEUE_ADD_MODULES, .eval = 1, .modules = list, .module_count = countof(list)});
@@ -308,12 +298,12 @@ static const struct wire_cancel *cancelled(uint64_t node)
 static void the_half_that_has_not_begun_is_taken_over(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 1);
+    peer(A, 1, 0);
     given_equal_modules(9, LEAST / 5);
     claim(A, 1, 1);
     struct work last = assigned(8);
     assert_int_equal(assigned_count(), 9);
-    peer_with_sessions(B, 1);
+    peer(B, 1, 0);
     claim(B, 1, 1);
     assert_int_equal(cancelled(A)->work_count, 4);
     assert_int_equal(assigned_count(), 4);
@@ -333,7 +323,7 @@ static void the_half_that_has_not_begun_is_taken_over(void **unused)
 static void the_longest_rest_is_taken_from(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 2);
+    peer(A, 2, 0);
     evaluation(1);
     modules(1, 0, (uint32_t[]){900, 900}, 2);
     modules(1, 1, (uint32_t[]){800, 800, 800}, 3);
@@ -352,10 +342,10 @@ static void only_nodes_that_have_the_project_take_over(void **unused)
 {
     (void)unused;
     const uint32_t other = 1;
-    peer_with_sessions(A, 1);
+    peer(A, 1, 0);
     given_equal_modules(9, LEAST / 5);
     claim(A, 1, 1);
-    peer_with_sessions(B, 1);
+    peer(B, 1, 0);
     claim_with(B, (struct wire_claim){.eid = 1, .slots = 1, .ready = &other, .ready_count = 1});
     assert_int_equal(assigned_count(), 0);
     assert_null(said(WIRE_CANCEL));
@@ -365,8 +355,8 @@ static void only_nodes_that_have_the_project_take_over(void **unused)
 static void a_guess_that_was_too_low_is_divided_later(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 1);
-    peer_with_sessions(B, 1);
+    peer(A, 1, 0);
+    peer(B, 1, 0);
     given_equal_modules(3, 100);
     claim(A, 1, 1);
     struct work works[] = {assigned(0), assigned(1), assigned(2)};
@@ -389,27 +379,15 @@ static void a_guess_that_was_too_low_is_divided_later(void **unused)
     assert_int_equal(assigned_count(), 0);
 }
 
-static void a_node_of_the_first_release_takes_over_one(void **unused)
-{
-    (void)unused;
-    peer_with_sessions(A, 1);
-    given_equal_modules(9, LEAST / 5);
-    claim(A, 1, 1);
-    peer(B, 1, 1000);
-    claim(B, 1, 1);
-    assert_int_equal(assigned_count(), 1);
-    assert_int_equal(assigned(0).m, 8);
-}
-
 /* The first two nodes die under the module that had begun: it alone is watched then. */
 static void only_what_had_begun_is_suspected_of_a_nodes_death(void **unused)
 {
     (void)unused;
     const uint64_t nodes[] = {A, B};
-    peer_with_sessions(OWNER, 1);
+    peer(OWNER, 1, 0);
     given_equal_modules(10, 100);
     for (size_t i = 0; i < countof(nodes); i++) {
-        peer_with_sessions(nodes[i], 1);
+        peer(nodes[i], 1, 0);
         claim(nodes[i], 1, 1);
         if (i == 0) { /* the second time it goes alone */
             struct work first = assigned(0);
@@ -428,7 +406,7 @@ static void only_what_had_begun_is_suspected_of_a_nodes_death(void **unused)
 static void a_beat_tells_what_has_begun(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 1);
+    peer(A, 1, 0);
     given_equal_modules(3, 100);
     claim(A, 1, 1);
     struct queue_attempt attempts[3];
@@ -454,7 +432,7 @@ static void a_beat_tells_what_has_begun(void **unused)
 static void the_time_limit_counts_from_its_beginning(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 1);
+    peer(A, 1, 0);
     given_equal_modules(2, 100);
     claim(A, 1, 1);
     struct work first = assigned(0);
@@ -494,8 +472,8 @@ static void given_an_undivided_project(uint32_t p, size_t count)
 static void an_undivided_project_is_one_session_that_nobody_takes_from(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 4);
-    peer_with_sessions(B, 4);
+    peer(A, 4, 0);
+    peer(B, 4, 0);
     evaluation(1);
     given_an_undivided_project(0, 30);
     claim(A, 1, 4);
@@ -534,8 +512,8 @@ static void expect_bond(uint64_t peer, uint32_t first, uint32_t second)
 static void a_bond_goes_first_and_to_one_slot(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 2);
-    peer_with_sessions(B, 8);
+    peer(A, 2, 0);
+    peer(B, 8, 0);
     evaluation(1);
     given_a_project_with_bonds();
     expect_bond(A, 1, 4);
@@ -551,7 +529,7 @@ static void a_bond_goes_first_and_to_one_slot(void **unused)
 static void an_undivided_project_is_not_cut_to_fit_an_assignment(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 2);
+    peer(A, 2, 0);
     evaluation(1);
     given_an_undivided_project(0, 1000);
     given_an_undivided_project(1, 1000);
@@ -567,8 +545,8 @@ static void a_slot_gets_one_part_of_each_dealt_file(void **unused)
     struct queue_module list[6];
     for (uint32_t m = 0; m < countof(list); m++)
         list[m] = (struct queue_module){.m = m, .estimate_ms = 1500, .deck = 1 + m / 2};
-    peer_with_sessions(A, 1);
-    peer_with_sessions(B, 1);
+    peer(A, 1, 0);
+    peer(B, 1, 0);
     evaluation(1);
     project(1, 0);
     step((struct queue_event){
@@ -599,8 +577,8 @@ static void given_30_of_which_two_are_wanted(uint32_t ms, uint32_t start_ms, boo
 
 static void assert_wanted_modules_start_first(uint32_t start_ms, bool may_stop)
 {
-    peer_with_sessions(A, 1);
-    peer_with_sessions(B, 1);
+    peer(A, 1, 0);
+    peer(B, 1, 0);
     given_30_of_which_two_are_wanted(1000, start_ms, may_stop);
     claim(A, 1, 1);
     assert_in_range(assigned_count(), 3, 15);
@@ -625,7 +603,7 @@ static void wanted_modules_start_first_if_a_failure_may_stop_the_run(void **unus
 static void wanted_modules_add_no_session_if_the_start_is_costly(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 2);
+    peer(A, 2, 0);
     given_30_of_which_two_are_wanted(1000, 400, false);
     claim(A, 1, 2);
     assert_int_equal(assigned_count(), 30);
@@ -635,7 +613,7 @@ static void wanted_modules_add_no_session_if_the_start_is_costly(void **unused)
 static void wanted_modules_wait_their_turn_if_the_start_is_unknown(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 2);
+    peer(A, 2, 0);
     given_30_of_which_two_are_wanted(1000, 0, false);
     claim(A, 1, 1);
     assert_int_equal(job(0)->m, 0);
@@ -644,7 +622,7 @@ static void wanted_modules_wait_their_turn_if_the_start_is_unknown(void **unused
 static void wanted_modules_divide_no_project(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 2);
+    peer(A, 2, 0);
     given_30_of_which_two_are_wanted(10, 0, true);
     claim(A, 1, 2);
     assert_int_equal(assigned_count(), 30);
@@ -666,8 +644,8 @@ static void deferred_modules_share_one_run_from_the_start(void **unused)
 {
     (void)unused;
     struct work works[4];
-    peer_with_sessions(A, 4);
-    peer_with_sessions(B, 4);
+    peer(A, 4, 0);
+    peer(B, 4, 0);
     given_equal_modules(4, 5000);
     claim(A, 1, 4);
     for (size_t i = 0; i < 4; i++) {
@@ -697,8 +675,8 @@ static void beside_a_bond_there_is_one_run_from_the_start(void **unused)
 {
     (void)unused;
     struct work works[8];
-    peer_with_sessions(A, 8);
-    peer_with_sessions(B, 8);
+    peer(A, 8, 0);
+    peer(B, 8, 0);
     evaluation(1);
     given_a_project_with_bonds();
     claim(A, 1, 8);
@@ -721,7 +699,7 @@ static void beside_a_bond_there_is_one_run_from_the_start(void **unused)
 static void a_deferred_module_resumes_with_the_last_result(void **unused)
 {
     (void)unused;
-    peer_with_sessions(A, 2);
+    peer(A, 2, 0);
     given_equal_modules(2, 5000);
     claim(A, 1, 2);
     struct work first = assigned(0);
@@ -747,7 +725,6 @@ int main(void)
         TOLD(the_most_urgent_module_goes_first_with_others_of_its_project),
         TOLD(the_last_project_is_shared_out_to_its_end),
         TOLD(a_session_is_of_one_project),
-        TOLD(a_node_of_the_first_release_gets_one_for_each_slot),
         TOLD(what_was_left_goes_to_any_node_and_is_no_loss),
         TOLD(what_was_lost_before_runs_alone),
         TOLD(a_start_is_measured),
@@ -766,7 +743,6 @@ int main(void)
         TOLD(the_longest_rest_is_taken_from),
         TOLD(only_nodes_that_have_the_project_take_over),
         TOLD(a_guess_that_was_too_low_is_divided_later),
-        TOLD(a_node_of_the_first_release_takes_over_one),
         TOLD(only_what_had_begun_is_suspected_of_a_nodes_death),
         TOLD(deferred_modules_share_one_run_from_the_start),
         TOLD(beside_a_bond_there_is_one_run_from_the_start),

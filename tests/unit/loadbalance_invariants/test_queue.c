@@ -9,7 +9,7 @@ static const char *find_violation(void) { return queue_find_violation(queue); }
 /* Module 0 runs on node A, and modules 1 and 2 wait. */
 static struct queue_project *start_project(void)
 {
-    peer(A, 1, 100);
+    peer(A, 3, 100);
     given_modules((const uint32_t[]){9000, 8000, 7000}, 3);
     claim(A, 1, 1);
     assert_int_equal(assigned_count(), 1);

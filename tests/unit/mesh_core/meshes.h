@@ -60,9 +60,8 @@ struct node {
     unsigned modules;        /* of the plan that its runner makes; 0: the test is the runner */
     bool is_idle;            /* its runner gets projects ready, and ends no module */
     bool is_worker;
-    bool keeps_copies;
     unsigned lives;          /* before this one */
-    struct wire_versions pv; /* none: those of this release */
+    bool is_upgraded;        /* it runs the next release */
 };
 
 struct letter {
@@ -393,9 +392,8 @@ static inline void start(struct node *self, unsigned slots)
                                                 .gen = 7 + self->lives,
                                                 .addr = self->addr,
                                                 .http = 5001,
-                                                .pv = self->pv.max ? self->pv : WIRE_VERSIONS,
+                                                .version = WIRE_VERSION + self->is_upgraded,
                                                 .flags = self->is_worker ? WIRE_FLAG_WORKER : 0,
-                                                .feat = self->keeps_copies ? WIRE_FEATURE_COPIES : 0,
                                                 .caps = {.slots = (uint16_t)slots},
                                                 .name = "n",
                                                 .address = "n:5001"},
@@ -535,24 +533,17 @@ static inline void hear(struct node *self, const struct node *from, const struct
 
 /* ---- evaluations ----------------------------------------------------------------------------- */
 
-/* Of one project, whose bundle has that hash (all zero: none). `is_strict`: the earliest version
- * does not know it. */
-static inline void submit_as(struct node *self, uint64_t eval, uint8_t bundle, bool is_strict)
+/* Of one project, whose bundle has that hash (all zero: none). */
+static inline void submit(struct node *self, uint64_t eval, uint8_t bundle)
 {
     struct doc_project project = {.name = "p", .source = "p.zip", .bytes = 1, .files = 1};
     project.bundle.bytes[0] = bundle;
     struct doc_req req = {
         .created_ms = WALL_MS, .name = "e", .projects = &project, .project_count = 1};
-    req.options.has_strict_requirements = is_strict;
     tell(self, (struct mesh_event){.kind = MESH_SUBMIT,
                                    .eval = eval,
                                    .token = 0,
                                    .delta = &(struct delta){.id = eval, .req = &req}});
-}
-
-static inline void submit(struct node *self, uint64_t eval, uint8_t bundle)
-{
-    submit_as(self, eval, bundle, false);
 }
 
 static inline const struct doc *doc_of(const struct node *self, uint64_t eval)

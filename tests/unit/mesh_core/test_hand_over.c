@@ -9,7 +9,6 @@ static struct meshes *make_pair(void)
     struct meshes *world = meshes_new(0, 0);
     for (int i = 0; i < 2; i++) {
         struct node *node = meshes_add(world);
-        node->keeps_copies = true;
         node->modules = 1;
         start(node, 1);
     }

@@ -164,12 +164,12 @@ static void is_ignored(struct pair *self, const void *bytes, size_t len, const u
                        const struct mesh_counters *counters)
 {
     uint64_t before = *counter;
-    uint64_t root = docs_root(&self->a->docs.read, DOC_VERSION);
+    uint64_t root = docs_root(&self->a->docs.read);
     hear_bytes(self->a, self->b, bytes, len);
     *(struct mesh_counters *)counters = self->a->mesh->counters;
     assert_int_equal(*counter, before + 1);
     assert_int_equal(self->a->out.count, 0);
-    assert_int_equal(docs_root(&self->a->docs.read, DOC_VERSION), root);
+    assert_int_equal(docs_root(&self->a->docs.read), root);
 }
 
 static void test_malformed_frames_are_counted(void **state)

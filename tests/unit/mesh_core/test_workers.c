@@ -7,7 +7,6 @@ static struct meshes *world_new(size_t full_count)
     struct meshes *world = meshes_new(full_count, 0);
     struct node *worker = meshes_add(world);
     worker->is_worker = worker->is_idle = true;
-    worker->pv = WIRE_WORKER_VERSIONS;
     worker->modules = 2;
     return world;
 }

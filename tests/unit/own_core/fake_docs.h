@@ -58,8 +58,7 @@ static inline struct docs_info fake_info_of(const struct doc *doc)
                               .digest = doc->digest,
                               .created_ms = doc->req ? doc->req->created_ms : 0,
                               .is_final = doc_is_final(doc),
-                              .is_past = doc->past != NULL,
-                              .version = doc_version(doc)};
+                              .is_past = doc->past != NULL};
 }
 
 static inline bool fake_read_info(void *arg, uint64_t id, struct docs_info *out)
@@ -87,9 +86,9 @@ static inline void fake_read_each(void *arg, docs_info_fn *fn, void *fn_arg)
     }
 }
 
-static inline const uint64_t *fake_read_buckets(void *arg, unsigned version)
+static inline const uint64_t *fake_read_buckets(void *arg)
 {
-    return ((struct fake_docs *)arg)->digests.known[version - 1];
+    return ((struct fake_docs *)arg)->digests.buckets;
 }
 
 static inline bool fake_read_has_blob(void *arg, const struct hash *blob)
@@ -130,11 +129,11 @@ static inline enum err_code fake_apply(struct fake_docs *self, const struct delt
         fake_index(self);
     }
     struct delta joined = *delta;
-    docs_count(&self->digests, doc->id, doc_version(doc), doc->digest);
+    docs_count(&self->digests, doc->id, doc->digest);
     if (self->keeps_first_seal && doc->seal)
         joined.seal = NULL;
     int rc = doc_apply(doc, &joined, changed, &err);
-    docs_count(&self->digests, doc->id, doc_version(doc), doc->digest);
+    docs_count(&self->digests, doc->id, doc->digest);
     return rc;
 }
 

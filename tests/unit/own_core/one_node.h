@@ -206,7 +206,7 @@ static inline void says_low(struct one *self, uint8_t k, enum wire_why_low why, 
 /* As documents have it: what is absent is made canonical. */
 static inline struct wire_bytes encoded(struct one *self, const struct delta *delta)
 {
-    return hold_encoded(&self->hold, hold_copy(&self->hold, delta), 1);
+    return hold_encoded(&self->hold, hold_copy(&self->hold, delta));
 }
 
 /* The whole answer to the last READ of k, in one piece; NULL: unknown. */

@@ -209,7 +209,7 @@ static void alone_for_half_a_minute_acts_and_says_so(void **unused)
     learn_results(one, 1);
     all_durable(one);
     assert_true(doc_is_final(the_doc(one)));
-    assert_true(the_doc(one)->degraded);
+    assert_true(doc_is_provisional(the_doc(one)));
 }
 
 static void the_wait_begins_anew_with_the_seal(void **unused)
@@ -226,7 +226,7 @@ static void the_wait_begins_anew_with_the_seal(void **unused)
     pass(one, 1100);
     all_durable(one);
     assert_true(doc_is_final(the_doc(one)));
-    assert_true(the_doc(one)->degraded);
+    assert_true(doc_is_provisional(the_doc(one)));
 }
 
 /* Replicas A and B; A's process is known not to run. */

@@ -18,7 +18,7 @@ static void a_mesh_of_one_does_all_alone(void **unused)
     all_durable(one);
     assert_non_null(last(one, OWN_FINAL));
     assert_true(doc_is_final(the_doc(one)));
-    assert_false(the_doc(one)->degraded);
+    assert_false(doc_is_provisional(the_doc(one)));
     assert_null(sent_to(one, 0, WIRE_PUT));
     assert_int_equal(own_stats(one->own).open, 0);
 }

@@ -55,7 +55,7 @@ static struct wire_bytes any_bytes(uint64_t id)
 {
     if (any(10) == 0)
         return (struct wire_bytes){.data = (const uint8_t *)"{\"id\":", .len = any(7)};
-    return hold_encoded(&one->hold, any_delta(id), 1);
+    return hold_encoded(&one->hold, any_delta(id));
 }
 
 /* A number of a question that may be one of ours. */

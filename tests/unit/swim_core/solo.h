@@ -76,7 +76,7 @@ static inline struct wire_member record_of(uint32_t index, uint64_t gen, uint32_
                                  .gen = gen,
                                  .ver = ver,
                                  .http = 5001,
-                                 .pv = WIRE_VERSIONS,
+                                 .version = WIRE_VERSION,
                                  .caps = {.slots = 2},
                                  .name = "solo",
                                  .address = "10.0.0.1:5001"};

@@ -297,10 +297,7 @@ static void stores_that_differ_are_told_at_a_measured_pace(void **unused)
     (void)unused;
     given_members(4);
     answers[1] = answers[2] = answers[3] = false;
-    struct swim_event own = {.kind = SWIM_SHASH};
-    for (size_t i = 0; i < WIRE_VERSION_MAX; i++)
-        own.shash[i] = 5; /* the others have 0 */
-    step(own);
+    step((struct swim_event){.kind = SWIM_SHASH, .shash = 5}); /* the others have 0 */
     uint64_t start_ms = now_ms;
     size_t count = 0;
     for (int i = 0; i < 50; i++) {
@@ -314,7 +311,7 @@ static void stores_that_differ_are_told_at_a_measured_pace(void **unused)
         now_ms += 100;
     }
     assert_int_equal(count, 5);
-    step((struct swim_event){.kind = SWIM_SHASH, .shash = {0}});
+    step((struct swim_event){.kind = SWIM_SHASH, .shash = 0});
     forget();
     tell(1, (struct wire_msg){.kind = WIRE_ACK, .ack = {.seq = 9999}});
     assert_int_equal(kinds[SWIM_SHASH_DIFFERS], 0);

@@ -276,7 +276,7 @@ static void an_ack_shows_the_clock_of_its_sender(void **unused)
                               .ack = {ping.seq, WALL_MS + (ping.at_ms + now_ms) / 2 - 90000}});
     assert_true(swim_member(swim, id_of(2), &view) && view.has_clock);
     assert_in_range(-view.clock_ahead_ms, 90000, 90001);
-    answers[2] = true; /* without a clock, as an earlier release does */
+    answers[2] = true; /* without a clock */
     wait_ms(10000);
     assert_true(swim_member(swim, id_of(2), &view) && !view.has_clock);
 }

@@ -561,13 +561,31 @@ static void other_versions_are_shown_as_such(void **unused)
     (void)unused;
     given_members(3);
     struct wire_member record = record_of(9, 100, 0);
-    record.pv = (struct wire_versions){WIRE_VERSION_MAX + 1, WIRE_VERSION_MAX + 3};
+    record.version = WIRE_VERSION - 1;
     tell(9, (struct wire_msg){.kind = WIRE_ALIVE, .alive = record});
     struct swim_view view;
     assert_true(swim_member(swim, id_of(9), &view));
     assert_false(view.is_compatible);
     assert_true(swim_member(swim, id_of(1), &view));
     assert_true(view.is_compatible);
+}
+
+/* The other machines hear of a compatible member only with a restart, not with a change. */
+static void an_upgrade_is_a_restart_although_an_accusation_came_first(void **unused)
+{
+    (void)unused;
+    given_members(3);
+    for (uint32_t ver = 0; ver < 2; ver++) { /* the accused record, and its refutation */
+        uint32_t index = 8 + ver;
+        struct wire_member record = record_of(index, 100, 0);
+        record.version = WIRE_VERSION - 1;
+        tell(index, (struct wire_msg){.kind = WIRE_ALIVE, .alive = record});
+        tell(1, (struct wire_msg){.kind = WIRE_SUSPECT,
+                                  .suspect = {.node = id_of(index), .gen = 101, .from = id_of(1)}});
+        size_t restarts = count_changes(index, SWIM_RESTART);
+        tell(index, (struct wire_msg){.kind = WIRE_ALIVE, .alive = record_of(index, 101, ver)});
+        assert_int_equal(count_changes(index, SWIM_RESTART), restarts + 1);
+    }
 }
 
 /* Who leads an evaluation, and that there is work, is for those who can share it; and no table is
@@ -577,7 +595,7 @@ static void other_versions_hear_no_news_and_tell_none(void **unused)
     (void)unused;
     given_members(3);
     struct wire_member record = record_of(9, 100, 0);
-    record.pv = (struct wire_versions){WIRE_VERSION_MAX + 1, WIRE_VERSION_MAX + 1};
+    record.version = WIRE_VERSION + 1;
     tell(9, (struct wire_msg){.kind = WIRE_ALIVE, .alive = record});
     struct wire_msg fence = {.kind = WIRE_FENCE,
                              .fence = {.eid = 5, .fence = {.epoch = 2, .owner = 7}, .gen = 1}};
@@ -691,6 +709,7 @@ int main(void)
         row(a_change_of_ourselves_is_a_new_version),
         row(draining_does_not_wait_for_the_next_round),
         row(other_versions_are_shown_as_such),
+        row(an_upgrade_is_a_restart_although_an_accusation_came_first),
         row(other_versions_hear_no_news_and_tell_none),
         row(members_are_in_the_order_of_their_ids),
         row(nonsense_is_counted_and_changes_nothing),

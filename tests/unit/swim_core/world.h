@@ -139,7 +139,7 @@ static struct wire_member world_member(uint32_t index)
     return (struct wire_member){.node = world_id(index),
                                 .addr = world_addr(index),
                                 .http = 5001,
-                                .pv = WIRE_VERSIONS,
+                                .version = WIRE_VERSION,
                                 .caps = {.slots = 2},
                                 .name = "machine",
                                 .address = "machine.example:5001"};

@@ -21,7 +21,7 @@ static inline bool is_degraded(const struct world *self, uint64_t id)
 {
     for (unsigned n = 0; n < self->count; n++) {
         const struct doc *doc = fake_find(&self->nodes[n].docs, id);
-        if (doc && doc->degraded)
+        if (doc && doc_is_provisional(doc))
             return true;
     }
     return false;
@@ -222,7 +222,7 @@ static inline void send_result(struct world *self, unsigned n, const struct delt
         return;
     struct own_hold *hold = NULL;
     struct wire_msg msg = {.kind = WIRE_DELTA};
-    msg.delta = (struct wire_delta){.eid = delta->id, .delta = hold_encoded(&hold, delta, 1)};
+    msg.delta = (struct wire_delta){.eid = delta->id, .delta = hold_encoded(&hold, delta)};
     post(self, n, doc->fence->ballot.owner, &msg);
     hold_free(hold);
 }

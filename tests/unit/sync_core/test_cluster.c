@@ -168,7 +168,7 @@ static void compare_roots(struct world *self, unsigned n, unsigned m)
 {
     struct sim_node *node = &self->nodes[n], *other = &self->nodes[m];
     if (node->sees[m] && can_talk(self, n, m) &&
-        docs_root(&node->docs.read, DOC_VERSION) != docs_root(&other->docs.read, DOC_VERSION))
+        docs_root(&node->docs.read) != docs_root(&other->docs.read))
         step_sync(self, n, &(struct sync_event){.kind = SYNC_DIFFERS, .peer = other->id});
 }
 
@@ -329,8 +329,7 @@ static const char *what_is_missing(const struct world *self)
             continue;
         if (!node->is_up)
             return "a node is down";
-        if (first &&
-            docs_root(&first->docs.read, DOC_VERSION) != docs_root(&node->docs.read, DOC_VERSION))
+        if (first && docs_root(&first->docs.read) != docs_root(&node->docs.read))
             return "L1: stores differ";
         first = node;
         for (unsigned e = 0; e < self->eval_count; e++) {

@@ -166,8 +166,7 @@ static void meet(unsigned n, unsigned m)
 static bool are_equal(void)
 {
     for (unsigned n = 1; n < node_count; n++)
-        if (docs_root(&nodes[n].docs.read, DOC_VERSION) !=
-            docs_root(&nodes[0].docs.read, DOC_VERSION))
+        if (docs_root(&nodes[n].docs.read) != docs_root(&nodes[0].docs.read))
             return false;
     return true;
 }
@@ -355,8 +354,8 @@ static void pass_time(uint64_t ms)
             unsigned other = (n + 1 + (unsigned)(now / 1000) % (node_count - 1)) % node_count;
             if (sync_deadline(nodes[n].sync) <= now)
                 step(n, (struct sync_event){.kind = SYNC_TICK});
-            if (now % 1000 == 500 && docs_root(&nodes[n].docs.read, DOC_VERSION) !=
-                                         docs_root(&nodes[other].docs.read, DOC_VERSION))
+            if (now % 1000 == 500 &&
+                docs_root(&nodes[n].docs.read) != docs_root(&nodes[other].docs.read))
                 step(n, (struct sync_event){.kind = SYNC_DIFFERS, .peer = id_of(other)});
         }
         deliver_all();
@@ -510,18 +509,6 @@ static void news_cancels_the_rounds_that_wait(void **unused)
     assert_int_equal(sent[WIRE_SYNC], 0);
 }
 
-static void a_leader_of_an_earlier_version_is_not_relied_on(void **unused)
-{
-    (void)unused;
-    open_mesh(5);
-    begin_evaluation();
-    step(3, (struct sync_event){.kind = SYNC_MEMBER, .peer = id_of(0), .is_ok = true, .version = 5});
-    deliver_all();
-    store_result(3, 0);
-    pass_time(100);
-    assert_true(has_result(1, 0));
-}
-
 static void the_leader_passes_on_a_result_that_it_has_copied(void **unused)
 {
     (void)unused;
@@ -669,7 +656,6 @@ int main(void)
         STORY(a_final_result_without_its_request_is_read_at_once),
         cmocka_unit_test(lost_news_is_repaired_while_results_arrive),
         STORY(news_cancels_the_rounds_that_wait),
-        STORY(a_leader_of_an_earlier_version_is_not_relied_on),
         STORY(the_leader_passes_on_a_result_that_it_has_copied),
         STORY(any_node_announces_a_cancellation),
         STORY(com_is_no_news_without_its_seal),

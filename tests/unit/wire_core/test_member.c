@@ -139,20 +139,6 @@ static void a_record_s_hash_depends_on_each_part_of_it(void **unused)
     assert_true(hashes[0] == UINT64_C(0xfec1f5135aaaffad));
 }
 
-static void two_sides_speak_the_newest_that_both_know(void **unused)
-{
-    (void)unused;
-    static const struct {
-        struct wire_versions a, b;
-        uint8_t spoken;
-    } rows[] = {{{1, 1}, {1, 1}, 1}, {{1, 3}, {2, 5}, 3}, {{1, 9}, {1, 2}, 2}, {{1, 2}, {3, 4}, 0},
-                {{2, 2}, {1, 9}, 2}, {{0, 0}, {0, 0}, 0}, {{9, 1}, {1, 9}, 0}};
-    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        assert_int_equal(wire_version_agree(rows[i].a, rows[i].b), rows[i].spoken);
-        assert_int_equal(wire_version_agree(rows[i].b, rows[i].a), rows[i].spoken);
-    }
-}
-
 static void texts_are_short_clean_utf8(void **unused)
 {
     (void)unused;
@@ -182,7 +168,6 @@ int main(void)
         cmocka_unit_test(loopback_is_known_in_both_families),
         cmocka_unit_test(a_record_wins_by_generation_then_version_then_state),
         cmocka_unit_test(a_record_s_hash_depends_on_each_part_of_it),
-        cmocka_unit_test(two_sides_speak_the_newest_that_both_know),
         cmocka_unit_test(texts_are_short_clean_utf8),
         cmocka_unit_test(states_have_names),
     };

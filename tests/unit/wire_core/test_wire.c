@@ -145,7 +145,7 @@ static void the_bytes_are_those_of_the_protocol(void **unused)
                                      .preq = {1, 2, wire_addr_v4((uint8_t[]){10, 0, 0, 9}, 5001)}}),
                  "\x94\x03\x01\xcf\0\0\0\0\0\0\0\x02\xc4\x06\x0a\0\0\x09\x13\x89");
     expect_bytes((&(struct wire_msg){.kind = WIRE_NOWORK, .nowork = {.eid = 5, .fence = {2, 9}}}),
-                 "\x96\x35\xcf\0\0\0\0\0\0\0\x05\x92\x02\xcf\0\0\0\0\0\0\0\x09\0\0\0");
+                 "\x95\x35\xcf\0\0\0\0\0\0\0\x05\x92\x02\xcf\0\0\0\0\0\0\0\x09\0\0");
     const struct wire_job_ref work = {.p = 1, .m = WORK_CHORE, .n = 3, .plan = 4, .est_ms = 5,
                                       .session = 6, .turn = WORK_FIRST, .order = WORK_FROM_START,
                                       .lost_on = 7, .repeats = REPEAT_IN_ORDER, .failures = 9,
@@ -156,7 +156,7 @@ static void the_bytes_are_those_of_the_protocol(void **unused)
         "\x94\x34\xcf\0\0\0\0\0\0\0\x01\x92\x01\xcf\0\0\0\0\0\0\0\x01"
         "\x91\x9e\x01\xce\xff\xff\xff\xff\x03\xcf\0\0\0\0\0\0\0\x04\x05\x06\x01\x02\xc2"
         "\xcf\0\0\0\0\0\0\0\x07\x04\x09\x0b\x02");
-    /* In the place of a number that version 1 reads there is a 0, and for a list an empty one. */
+    /* An unused number is 0, and an unused list is empty. */
     const struct wire_load load = {2,           .gen32 = 3, .lseq = 4, .free_slots = 5,
                                    .eta_ms = 6, .queued = 7, .running = 1, .preparing = 2};
     expect_bytes((&(struct wire_msg){.kind = WIRE_LOAD, .load = load}),
@@ -179,8 +179,7 @@ static void an_alive_has_all_that_a_node_says_of_itself(void **unused)
                                      .ver = 2,
                                      .addr = wire_addr_v4((uint8_t[]){10, 0, 0, 9}, 5001),
                                      .http = 8080,
-                                     .pv = WIRE_VERSIONS,
-                                     .feat = 1,
+                                     .version = WIRE_VERSION,
                                      .flags = WIRE_FLAG_DRAINING,
                                      .caps = {.slots = 8},
                                      .name = "ada",
@@ -193,6 +192,20 @@ static void an_alive_has_all_that_a_node_says_of_itself(void **unused)
     assert_int_equal(wire_decode(encoded.data, encoded.len, &out, NULL), 0);
     assert_string_equal(out.alive.name, "");
     assert_string_equal(out.alive.address, "ada.example:5001");
+    wire_msg_fini(&out);
+}
+
+/* Releases up to 0.8.0 announce a range of versions, and refuse a node outside of it. */
+static void a_version_is_a_range_on_the_wire(void **unused)
+{
+    (void)unused;
+    struct wire_msg out;
+    encode(&(struct wire_msg){.kind = WIRE_HELLO, .hello = {.node = {{1}}, .version = 12}});
+    char *range = memmem(encoded.data, encoded.len, "\x92\x0c\x0c", 3);
+    assert_non_null(range);
+    memcpy(range, "\x92\x01\x0b", 3);
+    assert_int_equal(wire_decode(encoded.data, encoded.len, &out, NULL), 0);
+    assert_int_equal(out.hello.version, 11);
     wire_msg_fini(&out);
 }
 
@@ -229,13 +242,6 @@ static void what_an_earlier_version_lacks_is_zero(void **unused)
     /* LOAD of version 1, which ends with a list */
     assert_int_equal(decode("\x99\x09\2\3\4\5\6\x32\7\x91\x08", 11, &out), 0);
     assert_true(out.load.queued == 7 && out.load.running == 0);
-    wire_msg_fini(&out);
-    /* ASSIGN of version 1, whose work has no session. Every release writes a plan in nine bytes, so
-     * work has at least 14, and a list of any length stays within the reader's budget. */
-    assert_true(sizeof(struct wire_job_ref) <= 4 * 14);
-    assert_int_equal(
-        decode("\x94\x34\x05\x92\x01\x02\x91\x95\x01\x02\x03\xcf\0\0\0\0\0\0\0\x04\x09", 21, &out), 0);
-    assert_true(out.assign.work[0].est_ms == 9 && out.assign.work[0].session == 0);
     wire_msg_fini(&out);
     refused("\x91\x01");         /* but a PING without its number is none */
     refused("\x93\x35\x05\x90"); /* nor is a ballot of nothing */
@@ -385,6 +391,7 @@ int main(void)
         cmocka_unit_test(flipped_bits_never_break_the_reader),
         cmocka_unit_test(the_bytes_are_those_of_the_protocol),
         cmocka_unit_test(an_alive_has_all_that_a_node_says_of_itself),
+        cmocka_unit_test(a_version_is_a_range_on_the_wire),
         cmocka_unit_test(what_a_later_version_adds_is_skipped),
         cmocka_unit_test(what_an_earlier_version_lacks_is_zero),
         cmocka_unit_test(an_unknown_id_is_no_error_but_must_be_whole),
