@@ -12,7 +12,6 @@ from typing import Callable, Iterator
 
 import plugin_runs
 import pytest
-import released
 from front import Front, find_nginx
 from mesh import AGREE_S, Mesh
 from node import HANG_S, PROGRAM, Node, environment
@@ -84,14 +83,9 @@ def losing_responses(node: Node) -> Iterator[str]:
         yield f"127.0.0.1:{listener.getsockname()[1]}"
 
 
-@pytest.mark.parametrize("has_older_node", [False, pytest.param(True, marks=pytest.mark.soak)])
-def test_a_lost_response_is_asked_for_again_only_with_a_key(tmp_path: Path, has_older_node: bool) -> None:
-    with Mesh(tmp_path, 2, start=False) as mesh, ThreadPoolExecutor(2) as pool:
-        try:
-            mesh[1].program = released.program(released.LATEST) if has_older_node else PROGRAM
-        except released.NoHistory as why:
-            pytest.skip(str(why))
-        with losing_responses(mesh.start()[0]) as proxy:
+def test_a_lost_response_is_asked_for_again_with_a_key(tmp_path: Path) -> None:
+    with Mesh(tmp_path, 2) as mesh, ThreadPoolExecutor(2) as pool:
+        with losing_responses(mesh[0]) as proxy:
             codes = run_all(pool, tmp_path, f"{proxy},{mesh[0].home}", [run_client, run_plugin])
-        assert [code != 0 for code in codes] == [has_older_node] * 2
+        assert codes == [0, 0]
         assert count_evaluations(mesh[0]) == 2

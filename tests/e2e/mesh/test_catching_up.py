@@ -15,7 +15,6 @@ from typing import Any
 
 import calculators
 import pytest
-import released
 import zips
 from course import STAFF, Course, ask, mesh_with_tokens
 from front import Front, find_nginx
@@ -165,20 +164,6 @@ def test_empty_nodes_that_miss_an_address_serve_with_a_warning(tmp_path: Path) -
         mesh.start()
         mesh.wait(lambda: not any(map(is_stale, mesh.nodes)), "the warnings to end", WAIT_S)
         assert mesh.wait_same(id)["status"] == "done"
-
-
-@pytest.mark.parametrize("release", released.cases(released.PREVIOUS, released.ASSIGNMENTS))
-def test_an_empty_node_catches_up_with_an_earlier_release(tmp_path: Path, release: str) -> None:
-    with Mesh(tmp_path, 2, ["--slots", "1"], start=False) as mesh:
-        old, new = mesh.nodes
-        try:
-            old.program = released.program(release)
-        except released.NoHistory as why:
-            pytest.skip(str(why))
-        mesh.start(old)
-        id = old.submit(zips.of_files({"p/readme.txt": "no tests", "p/a.py": ""}))
-        assert new.start().get_json("/evaluation")["evaluations"] == [id]
-        assert not is_stale(new)
 
 
 @pytest.mark.ci

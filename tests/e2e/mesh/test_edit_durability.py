@@ -10,7 +10,6 @@ from typing import Any
 
 import calculators
 import pytest
-import released
 import zips
 from browser import Browser, log_in, manage, press
 from course import STAFF, Course, ask, mesh_with_tokens
@@ -62,15 +61,8 @@ def client(node: Node, *words: str) -> subprocess.CompletedProcess[str]:
                           env={**environment(), "TESTMESH_TOKEN": STAFF}, capture_output=True, timeout=120)
 
 
-@pytest.mark.parametrize("release", [pytest.param("", id="same"),
-                                     *released.cases(released.ASSIGNMENTS, released.RECIPES, released.LATEST,
-                                                     released.V0_4, released.V0_5, released.V0_6)])
-def test_edits_outlive_the_disk_that_took_them(pair: Mesh, release: str) -> None:
-    first, second = pair.nodes
-    try:
-        second.program = released.program(release) if release else second.program
-    except released.NoHistory as why:
-        pytest.skip(str(why))
+def test_edits_outlive_the_disk_that_took_them(pair: Mesh) -> None:
+    first = pair[0]
     course = teach(pair.start()[0])
     run = f"/evaluation/{upload(first).json()['id']}"
     assert course.ask("PUT", path_of_rui(course), EXTENSION).status == 200

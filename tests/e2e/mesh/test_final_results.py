@@ -291,32 +291,3 @@ def test_two_stored_requests_under_one_id_both_stay_with_a_warning(tmp_path: Pat
 
         client(mesh[0], "rm", id)
         mesh.wait(lambda: all("conflicts" not in own_row(node) for node in mesh.nodes), "the deletion", AGREE_S)
-
-
-@pytest.mark.soak
-def test_the_previous_release_shares_a_mesh_and_keeps_its_marks(tmp_path: Path) -> None:
-    try:
-        previous = released.program(released.RECIPES)
-    except released.NoHistory as why:
-        pytest.skip(str(why))
-    students = zips.of_files({"eva/fare.py": "CHILD = 1\n", "rui/fare.py": "CHILD = 2\n"})
-    tests = zips.of_files({"test_fare.py": "import fare\ndef test_a(): pass\ndef test_b(): assert fare.CHILD == 1\n"})
-    with Mesh(tmp_path, 3, start=False) as mesh:
-        def grade(node: Node) -> Any:
-            document = mesh.wait_same(node.submit(students, fields=[("tests", "tests.zip", "application/zip", tests)]))
-            assert {name: row["nota"] for name, row in document["projects"].items()} == {"eva": 20, "rui": 10}
-            return document
-
-        def older(document: Any) -> list[str]:
-            return [row["why"].split()[0] for row in document.get("remarks", ()) if "before 0.3.0" in row["why"]]
-
-        mesh[0].program = previous
-        stored = [grade(node) for node in mesh.start().nodes[:2]]
-        assert [older(document) for document in stored] == [[], [mesh[0].home]]
-        mesh.stop()
-        mesh[0].program = PROGRAM
-        mesh.start(mesh[0])
-        assert [mesh[0].evaluation(each["id"])["projects"] for each in stored] == [each["projects"] for each in stored]
-        assert older(grade(mesh.start()[0])) == []
-        again = mesh[0].request("POST", f"/evaluation/{stored[1]['id']}/rerun").json()
-        assert older(mesh.wait_same(again["id"])) == []

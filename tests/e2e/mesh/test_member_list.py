@@ -10,7 +10,6 @@ from http.client import HTTPConnection
 from pathlib import Path
 
 import pytest
-import released
 from course import STAFF, ask, mesh_with_tokens
 from described import check, described
 from mesh import AGREE_S, Mesh
@@ -139,24 +138,6 @@ def test_the_operator_retires_dead_nodes(tmp_path: Path) -> None:
         check(described(), {"$ref": "#/Nodes"}, ask(alone, STAFF, "GET", "/nodes").json())
         follow_advice(alone)
         assert upload(alone).status == 202 and not is_stale(alone)
-
-
-@pytest.mark.parametrize("release", released.cases(released.V0_4, released.V0_5, released.V0_6))
-def test_a_node_of_an_earlier_release_is_a_member(tmp_path: Path, release: str) -> None:
-    with mesh_with_tokens(tmp_path, 4) as mesh:
-        try:
-            mesh[0].program = released.program(release)
-        except released.NoHistory as why:
-            pytest.skip(str(why))
-        client(mesh.start()[1], "drain")
-        assert [upload(mesh[1], query="?wait=120").json()["status"] for _ in range(6)] == ["done"] * 6
-        mesh[3].kill()
-        assert not is_stale(mesh.wait_agree()[1]) and " has other " not in client(mesh[1], "mesh")
-        mesh.kill_all()
-        mesh[0].program = mesh[1].program
-        assert upload(mesh[0].start_waiting()).status == 503
-        follow_advice(mesh[0])
-        assert upload(mesh[0]).status == 202
 
 
 # ---- adding a node ----

@@ -10,10 +10,11 @@ from pathlib import Path
 
 import damage
 import pytest
-import released
 import zips
+from course import mesh_with_tokens
+from data_folders import read
 from mesh import Mesh
-from node import PROGRAM, Node, environment
+from node import ROOT, Node, environment
 
 pytestmark = pytest.mark.ci
 
@@ -136,26 +137,25 @@ def test_the_copies_of_a_leaving_node_are_hashed(tmp_path: Path) -> None:
         last.process.expect_end(WAIT_S)
 
 
-@pytest.mark.soak
-def test_a_released_node_takes_batches(tmp_path: Path) -> None:
-    """There are more evaluations than it fetches at once."""
-    with Mesh(tmp_path, 2, ["--slots", "1", "--allow-single"], start=False) as mesh:
-        current, old = mesh.nodes
-        try:
-            current.program = old.program = released.program(released.ASSIGNMENTS)
-        except released.NoHistory as why:
-            pytest.skip(str(why))
-        mesh.start(current)
-        for number in range(40):
-            id = current.submit(zips.of_files({"p/test_a.py": zips.sleeping(600 + number)}))
-            current.request("DELETE", f"/evaluation/{id}")
-            current.wait_done(id)
-        current.stop()  # Only the evaluations of its own release are shared with the old node.
-        current.program = PROGRAM
-        mesh.start(current)
+def test_the_files_of_an_old_release_are_found_and_copied(tmp_path: Path) -> None:
+    """0.3.0 chose the nodes for an evaluation by another hash, which matters in a mesh of more than four."""
+    with mesh_with_tokens(tmp_path, 5, "--slots", "1") as mesh:
+        old = mesh[0]
+        folder = Path(old.data).parent
+        folder.mkdir(exist_ok=True)
+        archive = Path(ROOT, "tests", "e2e", "upgrades", "data", "format-5.tar.xz")
+        subprocess.run(["tar", "--no-same-owner", "-xf", archive], cwd=folder, check=True)
+        paths = list(json.loads((folder / "responses.json").read_text()))
+        paths = [path for path in paths if "/logs/" in path or "/code/" in path or path.endswith("/tests")]
+        stored = files(old)
+        assert len(paths) >= 3 and stored
         mesh.start(old)
-        assert current.stop() == 0
-        assert len(sources(old)) == 40
+        before = [read(old, path) for path in paths]
+        mesh.start()
+        assert old.stop() == 0
+        assert all(sum(name in files(node) for node in mesh.alive()) >= 3 for name in stored)
+        for node in mesh.alive():
+            assert [read(node, path) for path in paths] == before
 
 
 def test_too_few_copies_are_shown(tmp_path: Path) -> None:

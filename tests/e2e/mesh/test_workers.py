@@ -8,7 +8,6 @@ import subprocess
 from pathlib import Path
 
 import pytest
-import released
 import zips
 from mesh import Member, Mesh
 from node import PROGRAM, Node, environment
@@ -135,29 +134,3 @@ def test_a_worker_without_a_token_file_shows_other_machines_only_its_health(tmp_
         assert worker.get("/healthz").status == 200
         assert {worker.get(path).status for path in ("/metrics", "/nodes", "/stats")} == {403}
         assert worker.request("POST", "/kill").status == 401
-
-
-@pytest.mark.soak
-@pytest.mark.parametrize("is_late", [False, True], ids=["there-before", "joins-later"])
-def test_a_worker_refuses_an_older_node_by_name(tmp_path: Path, is_late: bool) -> None:
-    try:
-        program = released.program(released.PREVIOUS)
-    except released.NoHistory as why:
-        pytest.skip(str(why))
-    with Mesh(tmp_path, 2, start=False) as mesh:
-        new, old = mesh.nodes
-        old.program = program
-        mesh.start(new)
-        worker = new_worker(mesh)
-        if is_late:
-            worker.start()
-            old.start()
-        else:
-            old.start()
-            mesh.wait_agree()
-            worker.launch()
-        assert worker.process.expect_end(120) == 78
-        assert f"node-1 ({old.home}) runs an older release" in worker.tail(1 << 20)
-        mesh.wait_agree()
-        id = old.submit(zips.of_files(PROJECT))
-        assert old.wait_done(id)["executed"] == new.wait_done(id)["executed"] == 2

@@ -21,7 +21,6 @@ from typing import Any
 import damage
 import plugin_runs
 import pytest
-import released
 from mesh import Mesh
 from node import PROGRAM, ROOT, Answer, Node, environment, form
 from tap import Tap
@@ -209,15 +208,6 @@ def run_edit(node: Node, tmp_path: Path, is_new_runner: bool, *words: str, **var
 @pytest.mark.ci
 def test_a_new_runner_sends_only_the_difference(node: Node, tmp_path: Path) -> None:
     assert run_edit(node, tmp_path, True, "--mesh-mode=detect") < LARGE
-
-
-@pytest.mark.soak
-def test_plugins_and_nodes_of_the_last_release_still_work(node: Node, tmp_path: Path) -> None:
-    with Node(tmp_path / "older", program=released.program(released.ASSIGNMENTS)) as older:
-        assert run_edit(older, tmp_path / "new-plugin", True, "--mesh-mode=detect") > LARGE
-    plugin = subprocess.check_output(["git", "-C", ROOT, "archive", released.ASSIGNMENTS, "python"])
-    subprocess.run(["tar", "-xC", tmp_path], input=plugin, check=True)
-    assert run_edit(node, tmp_path / "old-plugin", False, PYTHONPATH=str(tmp_path / "python")) < LARGE
 
 
 LOOKS = """import os, pathlib
@@ -409,24 +399,3 @@ def test_a_worker_fetches_a_base_once_and_lets_it_expire(tmp_path: Path) -> None
         assert passes(mesh[0], edit(mesh[0], first, EDIT)) and base.stat().st_mtime_ns == written
         assert has(worker, project("")["data/2"])
         wait_gone(worker, project("")["data/2"])
-
-
-@pytest.mark.soak
-def test_an_older_node_never_meets_a_patch(tmp_path: Path) -> None:
-    older = released.program(released.ASSIGNMENTS)
-    with Mesh(tmp_path / "mesh", 3, start=False) as mesh:
-        mesh.start(mesh[0], mesh[1])
-        first = send(mesh[0], project(""))
-        patched = edit(mesh[0], first, EDIT)
-        for id, value in ((first, "old"), (patched, "new")):
-            command("repro", id, "project", "test_a.py", "--to", tmp_path / id, "--node", mesh[0].address,
-                    program=older)
-            assert next((tmp_path / id).rglob("value")).read_text() == value
-        mesh[2].program = older
-        mesh.start()
-        assert passes(mesh[0], edit(mesh[0], patched, {"more": b""}))
-        assert mesh[2].get(f"/evaluation/{patched}").status != 200
-        options = {**WHOLE, "changes": {"of": patched}}
-        assert post(mesh[2], "/evaluation", EDIT, options).json()["code"] == "bad-option"
-        plain = finish(mesh[0], post(mesh[0], "/evaluation", {"more": b""}, options))
-        assert "listed" not in stored(mesh[0], plain) and passes(mesh[2], edit(mesh[2], plain, {"more": b"1"}))

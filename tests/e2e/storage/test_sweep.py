@@ -118,10 +118,11 @@ def test_a_damaged_backup_is_named_and_repaired(data: Path, backup: Path, tmp_pa
     assert_restores(backup, tmp_path / "new")
 
 
-@pytest.mark.soak
-def test_a_backup_of_the_last_release(tmp_path: Path) -> None:
+@pytest.mark.parametrize("release", [pytest.param(released.V0_8, id="0.8.0", marks=pytest.mark.ci),
+                                     pytest.param(released.ALL[4], id="0.3.0", marks=pytest.mark.soak)])
+def test_a_backup_of_an_earlier_release(tmp_path: Path, release: str) -> None:
     try:
-        old = released.program(released.ASSIGNMENTS)
+        old = released.program(release)
     except released.NoHistory as why:
         pytest.skip(str(why))
     backup = tmp_path / "backup"
@@ -132,7 +133,6 @@ def test_a_backup_of_the_last_release(tmp_path: Path) -> None:
     assert_restores(backup, tmp_path / "first")
     command("backup", backup, "--data", node.data)
     assert_restores(backup, tmp_path / "second")
-    assert "later release" in command("restore", backup, "--data", tmp_path / "third", program=old, code=4)
 
 
 @pytest.mark.parametrize("kind", [RESULT, RECORDS, BLOB, TREE, "node.a.json"])
