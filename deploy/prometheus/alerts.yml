@@ -5,7 +5,7 @@
 #   evaluations_underreplicated or evaluations_unconfirmed stay above 0
 #       Replace the dead node, and stop no other one until both are 0 everywhere.
 #   mesh_members_incompatible, mesh_messages_refused_total
-#       Finish the upgrade.
+#       Finish the upgrade: stop all nodes, install, start all.
 #   mesh_names_failed_total
 #       A name in --join does not exist.
 #   mesh_probes_failed_total, mesh_links_failed_total, mesh_queued_bytes or claims_unanswered_total grow

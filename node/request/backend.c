@@ -41,10 +41,12 @@ int backend_check_caught_up(const struct backend *self, struct err *err)
 {
     if (host_catch_up(self->config.host) != CATCH_UP_WAITING)
         return 0;
-    return err_refuse(err, ERR_UNAVAILABLE, "catching-up", "%s",
+    const char *upgrade = host_upgrade_advice(self->config.host);
+    return err_refuse(err, ERR_UNAVAILABLE, "catching-up", "%s%s%s",
                       host_count_full(self->config.host) > 1
                           ? "this node has started, and is catching up with the other nodes"
-                          : "this node has started, and reaches no other node to catch up with");
+                          : "this node has started, and reaches no other node to catch up with",
+                      upgrade ? ". " : "", upgrade ? upgrade : "");
 }
 
 struct gap_causes backend_gap_causes(const struct backend *self)

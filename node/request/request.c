@@ -102,8 +102,11 @@ int request_gate(struct http_exchange *x, void *arg, struct err *err)
 char *request_add_advice(const struct request *self, const char *text)
 {
     owned_buf advice = BUF_INIT;
+    const char *upgrade = host_upgrade_advice(self->backend->config.host);
     if (self->viewer.kind == VIEWER_OPERATOR)
         host_advise(self->backend->config.host, &advice);
+    else if (upgrade)
+        buf_puts(&advice, upgrade);
     if (advice.len == 0)
         return mem_strdup(text);
     return mem_printf("%s%s %s", text, str_ends_with(text, ".") ? "" : ".", buf_str(&advice));

@@ -69,7 +69,8 @@ int request_gate(struct http_exchange *x, void *arg, struct err *err) ERR_CHECKE
  * http_authorize_fn, and `arg` is the backend. Errors: ERR_UNAUTHORIZED, ERR_FORBIDDEN. */
 int request_authorize(const struct http_exchange *x, void *arg, struct err *err) ERR_CHECKED;
 
-/* Returns `text`, owned. For the operator it also names the missing nodes, and the remedy. */
+/* Returns `text`, owned. It also names an unfinished upgrade, and for the operator the missing
+ * nodes and the remedy. */
 char *request_add_advice(const struct request *self, const char *text);
 
 /* Reads ?wait=SECONDS; 0 if it is absent. Errors: ERR_INVALID. */

@@ -12,7 +12,8 @@ metadata:
 spec:
   replicas: {{ .Values.nodes.replicas }}
   serviceName: {{ $name }}-peers
-  # All start together, because no node is special. An update still replaces one at a time.
+  # All start together, because no node is special. An update still replaces one at a time, which suits
+  # new options but not a new release (docs/operators/upgrading.md).
   podManagementPolicy: Parallel
   minReadySeconds: 10
   selector:

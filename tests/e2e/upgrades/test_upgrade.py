@@ -65,8 +65,7 @@ def doctor(node: Member) -> str:
 
 
 def check_that_the_upgrade_is_named(new: Member, old: list[Member]) -> None:
-    token = Path(new.data, "operator.token").read_text().strip()
-    refusal = new.post_zip(UPLOAD, headers={"Authorization": f"Bearer {token}"}).json()
+    refusal = new.post_zip(UPLOAD).json()
     assert (refusal["status"], refusal["code"]) == (503, "too-few-replicas") and ADVICE in refusal["detail"]
     stats = new.get_json("/stats")
     assert ADVICE in stats["advice"] and [row["state"] for row in stats["nodes"]][1:] == ["incompatible"] * 2
