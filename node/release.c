@@ -4,7 +4,7 @@
 
 /* The version of the files in the data folder. Increase it whenever the previous release could not
  * read the files that this release writes. */
-#define DATA_FORMAT 10
+#define DATA_FORMAT 11
 
 #define QUOTED(word)  #word
 #define DIGITS(macro) QUOTED(macro)

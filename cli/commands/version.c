@@ -10,7 +10,7 @@ static const struct opt_table table = {
     .program = "testmesh version",
     .usage = "",
     .examples = "\n",
-    .about = "Prints the version of this program, its data format, protocol versions and commit.",
+    .about = "Prints the version of this program, its data format, protocol version and commit.",
 };
 
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)
