@@ -286,18 +286,19 @@ def test_preparation_has_no_cycle():
     assert {module: used & stages for module, used in graph.items() if used & stages} == {"prepare": stages}
 
 
-# The module of rules, and the encoders of documents and of the index.
-MAY_USE_SWITCHES = {"node/doc/rules.h", "node/doc/rules.c", "node/doc/table_grading.c", "node/doc/table_request.c",
-                    "node/score/marking.c"}
+# The module of rules, and the encoders of documents.
+MAY_USE_SWITCHES = {"node/doc/rules.c", "node/doc/table_grading.c", "node/doc/table_request.c"}
+# The folders that read results, or decide whether stored tests can be used again.
+MAY_ASK_FOR_RULES = ("node/doc/rules.", "node/score/", "node/marks/", "node/report/", "node/apps/",
+                     "node/submit/rerun_delta.c")
 SWITCH = re.compile(r"(?:\.|->)\s*switches\b|\bswitches\s*[.[]")
-RULE_IN_PYTHON = re.compile(r'"(\w+)" (?:not )?in [\w.]*rules\b')
 
 
 def read_code(path):
-    """The text of a file, without comments and strings if it is C."""
+    """The text of a file, without comments and strings."""
     with open(os.path.join(ROOT, path), encoding="utf-8") as file:
         text = file.read()
-    return text if path.endswith(".py") else re.sub(r"""/\*.*?\*/|(["'])(?:\\.|(?!\1).)*\1""", "", text, flags=re.S)
+    return re.sub(r"""/\*.*?\*/|(["'])(?:\\.|(?!\1).)*\1""", "", text, flags=re.S)
 
 
 def test_only_the_rules_and_the_encoders_use_the_switches():
@@ -305,12 +306,10 @@ def test_only_the_rules_and_the_encoders_use_the_switches():
     assert users == MAY_USE_SWITCHES
 
 
-def test_the_code_asks_for_exactly_the_rules_of_the_table():
-    """In Python, a misspelt name would be a rule that no request has."""
-    asked = {name for path in glob.glob(os.path.join(ROOT, "runner", "**", "*.py"), recursive=True)
-             for name in RULE_IN_PYTHON.findall(read_code(path))}
-    asked.update(name for path in sources() if path.startswith("node/")
-                 for name in re.findall(r"\bRULE_([A-Z_]+)", read_code(path)))
-    with open(os.path.join(ROOT, "proto/base/settings.tbl"), encoding="utf-8") as table:
-        asked.update(re.findall(r'(?:"[RIPEF]*", +){3}"([A-Z_]+)', table.read()))
-    assert asked - {"COUNT"} == set(re.findall(r"^RULE\((\w+)", read_code("node/doc/rules.tbl"), re.M))
+def test_only_readers_ask_for_the_rules_and_there_are_no_new_ones():
+    askers = {path for path in sources() if "rules_apply" in read_code(path) and not path.startswith("tests/")}
+    assert [path for path in askers if not path.startswith(MAY_ASK_FOR_RULES)] == []
+    rules = set(re.findall(r"\bRULE_\w+", read_code("node/doc/rules.h")))
+    assert len(rules) <= 12
+    assert rules == {name for path in askers if not path.startswith("node/doc/")
+                     for name in re.findall(r"\bRULE_\w+", read_code(path))}

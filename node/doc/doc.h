@@ -655,42 +655,11 @@ void doc_each_blob(const struct doc *self, doc_blob_fn *fn, void *arg);
 /* The same for what a delta brings, without the secret and what its seal repeats. */
 void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 
-/* ---- versions --------------------------------------------------------------------------------
- *
- * A node drops the keys of a document that it does not know, and would never agree with others on
- * its digest. So a document is shared only with nodes whose version of the protocol knows all of
- * its keys; to others it does not exist. What is new in a document is announced in its request, by
- * a key that only such documents have: then who may know it never changes. Those with facts have no
- * request, and are new as a whole. */
-
-#define DOC_VERSION        11 /* the newest that this release knows: WIRE_VERSION_MAX */
-#define DOC_VERSION_SEARCH 3 /* the first that knows searches */
-#define DOC_VERSION_FACTS  3 /* and facts */
-#define DOC_VERSION_RERUN  3 /* the first that knows who asked, and what was run again */
-#define DOC_VERSION_PAST   3 /* the first that knows evaluations that were deleted */
-#define DOC_VERSION_PATHS  3 /* the first that knows which modules are chosen */
-#define DOC_VERSION_WHO    3 /* the first that shares turns by who sent it */
-#define DOC_VERSION_USER   4 /* the first that records the authenticated owner */
-#define DOC_VERSION_RULES  4 /* the first that knows strict verdicts, and faults */
-#define DOC_VERSION_HAND_IN 4 /* the first that knows assignments */
-#define DOC_VERSION_RECIPES 5 /* the first that knows recipes */
-#define DOC_VERSION_ATTEMPTS 5 /* and attempt rules 2, `closes` and discarded attempts */
-#define DOC_VERSION_LISTED  6 /* the first that knows `doc_grading.listed` */
-#define DOC_VERSION_KEYS    7 /* the first that knows `doc_req.key_hash` */
-#define DOC_VERSION_WITH    7 /* and `doc_options.with` */
-#define DOC_VERSION_INDEPENDENT 8 /* the first that knows `doc_options.is_independent` */
-#define DOC_VERSION_TEST_TIMEOUT 9 /* the first that knows `doc_options.test_timeout_s` */
-#define DOC_VERSION_TOGETHER 11 /* the first that knows `doc_options.together` */
+/* ---- kinds of requests ----------------------------------------------------------------------- */
 
 static inline bool doc_has_given_tests(const struct doc_req *req)
 {
     return req->grading && req->grading->module_count > 0;
-}
-
-/* For the rules that change nothing in an evaluation with an instructor's tests. */
-static inline bool doc_own_tests_have(const struct doc_req *req, enum rule rule)
-{
-    return rules_apply(req, rule) && !doc_has_given_tests(req);
 }
 
 /* Says whether projects are always built, and get all their groups for tests. That holds neither
@@ -700,11 +669,5 @@ static inline bool doc_installs_as_author(const struct doc_req *req)
     return !req->search && !req->options.has_own_command && !req->options.is_mirror &&
            !doc_has_given_tests(req);
 }
-
-/* The first version of the protocol that knows all keys of a document with this request. */
-unsigned doc_req_version(const struct doc_req *req);
-
-/* The same of a document; DOC_VERSION while its request is not known. */
-unsigned doc_version(const struct doc *self);
 
 #endif

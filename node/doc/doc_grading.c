@@ -27,13 +27,6 @@ bool doc_is_given(const struct doc_grading *self, const char *path)
 
 bool doc_has_format(const struct doc_grading *self) { return self && self->format_count > 0; }
 
-bool doc_keeps_ids(const struct doc_grading *self)
-{
-    bool stores_weights = self->control_count > DOC_CONTROL_SOLUTION || self->weight_count > 0;
-    return rules_apply_to_tests(self, RULE_FIXED_IDS) &&
-           (rules_apply_to_tests(self, RULE_ALWAYS_FIXED_IDS) || !stores_weights);
-}
-
 const char *doc_test_name(const char *module, const char *test)
 {
     size_t len = strlen(module);

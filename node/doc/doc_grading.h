@@ -117,10 +117,6 @@ struct doc_grading {
 /* Says whether the survey found a format. Returns false if `self` is NULL. */
 bool doc_has_format(const struct doc_grading *self);
 
-/* Says whether a run ignores pytest hooks that change the ids of tests. It does not without
- * RULE_FIXED_IDS, nor if an earlier release may have stored weights under changed ids. */
-bool doc_keeps_ids(const struct doc_grading *self);
-
 /* Returns the part of the id `test` after "MODULE::", borrowed; NULL if it begins otherwise. */
 const char *doc_test_name(const char *module, const char *test);
 

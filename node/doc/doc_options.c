@@ -43,60 +43,60 @@ static bool is_numbered_path(const char *text)
 #define FIELD_STRUCT struct doc_options
 /* clang-format off */
 const struct doc_option doc_options_rows[] = {
-    {{"timeout_s", FIELD_UINT(timeout_s, UINT32_MAX)}, .version = 1, .min = 1, .max = 86400},
+    {{"timeout_s", FIELD_UINT(timeout_s, UINT32_MAX)}, .min = 1, .max = 86400},
     {{"pytest_args", FIELD_TEXTS(pytest_args, pytest_arg_count, DOC_ARGS_MAX),
       .flags = FIELD_ASSERTED},
-     .version = 1, .why = "must be a list of strings"},
+     .why = "must be a list of strings"},
     {{"paths", FIELD_TEXTS(paths, path_count, DOC_PATHS_MAX), .flags = FIELD_ASSERTED},
-     .version = DOC_VERSION_PATHS, .form = DOC_FORM_PATHS},
-    {{"retries", FIELD_UINT(retries, UINT32_MAX)}, .version = 1, .form = DOC_FORM_RESERVED,
+     .form = DOC_FORM_PATHS},
+    {{"retries", FIELD_UINT(retries, UINT32_MAX)}, .form = DOC_FORM_RESERVED,
      .why = "a module runs once, and again only if it is lost"},
-    {{"priority", FIELD_INT(priority)}, .version = 1, .min = -100, .max = 100},
-    {{"network", FIELD_BOOL(network)}, .version = 1, .form = DOC_FORM_RESERVED,
+    {{"priority", FIELD_INT(priority)}, .min = -100, .max = 100},
+    {{"network", FIELD_BOOL(network)}, .form = DOC_FORM_RESERVED,
      .why = "modules have no access to other networks"},
-    {{"strict_requirements", FIELD_BOOL(has_strict_requirements)}, .version = 2},
-    {{"strict", FIELD_BOOL(has_strict_verdicts)}, .version = 4},
-    {{"undivided", FIELD_BOOL(is_undivided)}, .version = 4, .form = DOC_FORM_DERIVED},
+    {.field = {"strict_requirements", FIELD_BOOL(has_strict_requirements)}},
+    {.field = {"strict", FIELD_BOOL(has_strict_verdicts)}},
+    {{"undivided", FIELD_BOOL(is_undivided)}, .form = DOC_FORM_DERIVED},
     {{"dist", FIELD_UINT(dist, DOC_DIST_LOAD), .flags = FIELD_ASSERTED},
-     .version = 4, .form = DOC_FORM_CHOICE,
+     .form = DOC_FORM_CHOICE,
      .choices = {"no", [DOC_DIST_LOADFILE] = "loadfile", [DOC_DIST_LOAD] = "load"},
      .why = "must be \"loadfile\", \"load\" or \"no\""},
     {{"coverage", FIELD_UINT(coverage, DOC_COVERAGE_REPORT), .flags = FIELD_ASSERTED},
-     .version = 4, .form = DOC_FORM_CHOICE,
+     .form = DOC_FORM_CHOICE,
      .choices = {[DOC_COVERAGE_DATA] = "data", [DOC_COVERAGE_REPORT] = "report"},
      .why = "must be \"report\" or \"data\""},
-    {{"directory", FIELD_TEXT(directory, DOC_TEXT_MAX)}, .version = 4, .fits = path_is_below,
+    {{"directory", FIELD_TEXT(directory, DOC_TEXT_MAX)}, .fits = path_is_below,
      .why = "must be a folder of the project"},
-    {{"python", FIELD_TEXT(python, DOC_NAME_MAX)}, .version = 4, .fits = is_minor_version,
+    {{"python", FIELD_TEXT(python, DOC_NAME_MAX)}, .fits = is_minor_version,
      .why = "must be a version such as \"3.13\""},
-    {{"prefer_python", FIELD_TEXT(prefer_python, DOC_NAME_MAX)}, .version = 4,
+    {{"prefer_python", FIELD_TEXT(prefer_python, DOC_NAME_MAX)},
      .fits = is_minor_version,
      .why = "must be a version such as \"3.13\""},
-    {{"extras", FIELD_WORDS(extras)}, .version = 4, .fits = is_package_name,
+    {{"extras", FIELD_WORDS(extras)}, .fits = is_package_name,
      .why = "must be a list of names"},
-    {{"groups", FIELD_WORDS(groups)}, .version = 4, .fits = is_package_name,
+    {{"groups", FIELD_WORDS(groups)}, .fits = is_package_name,
      .why = "must be a list of names"},
-    {{"fetch", FIELD_WORDS(fetch)}, .version = 4, .fits = path_is_below,
+    {{"fetch", FIELD_WORDS(fetch)}, .fits = path_is_below,
      .why = "must be a list of patterns in the project"},
-    {{"variables", FIELD_WORDS(variables)}, .version = 4, .form = DOC_FORM_VARIABLES},
-    {{"services", FIELD_UINT(services, UINT32_MAX)}, .version = 4, .form = DOC_FORM_SERVICES},
-    {{"tox", FIELD_TEXT(tox, DOC_NAME_MAX)}, .version = 5, .fits = is_package_name,
+    {{"variables", FIELD_WORDS(variables)}, .form = DOC_FORM_VARIABLES},
+    {{"services", FIELD_UINT(services, UINT32_MAX)}, .form = DOC_FORM_SERVICES},
+    {{"tox", FIELD_TEXT(tox, DOC_NAME_MAX)}, .fits = is_package_name,
      .why = "must be the name of one environment of tox, or \"none\""},
-    {{"setup", FIELD_TEXT(setup, DOC_TEXT_MAX)}, .version = 5, .why = "must be a command"},
-    {{"as_of", FIELD_TEXT(as_of, DOC_NAME_MAX)}, .version = 5, .form = DOC_FORM_DATE,
+    {{"setup", FIELD_TEXT(setup, DOC_TEXT_MAX)}, .why = "must be a command"},
+    {{"as_of", FIELD_TEXT(as_of, DOC_NAME_MAX)}, .form = DOC_FORM_DATE,
      .why = "must be a date such as \"2020-08-07\""},
-    {{"own_command", FIELD_BOOL(has_own_command)}, .version = 5, .form = DOC_FORM_DERIVED},
-    {{"mirror", FIELD_BOOL(is_mirror)}, .version = 5},
-    {{"collected", FIELD_UINT(collected, UINT32_MAX)}, .version = 5, .min = 1, .max = INT32_MAX},
+    {{"own_command", FIELD_BOOL(has_own_command)}, .form = DOC_FORM_DERIVED},
+    {.field = {"mirror", FIELD_BOOL(is_mirror)}},
+    {{"collected", FIELD_UINT(collected, UINT32_MAX)}, .min = 1, .max = INT32_MAX},
     {{"with", FIELD_TEXTS(with.items, with.count, DOC_WITH_MAX), .flags = FIELD_ASSERTED},
-     .version = DOC_VERSION_WITH, .fits = is_requirement,
+     .fits = is_requirement,
      .why = "must be a list of requirements, such as \"pytest-mock>=3\""},
-    {{"independent", FIELD_BOOL(is_independent)}, .version = DOC_VERSION_INDEPENDENT},
+    {.field = {"independent", FIELD_BOOL(is_independent)}},
     {{"test_timeout_s", FIELD_UINT(test_timeout_s, UINT32_MAX / 1000)},
-     .version = DOC_VERSION_TEST_TIMEOUT, .form = DOC_FORM_DERIVED},
+     .form = DOC_FORM_DERIVED},
     {{"together", FIELD_TEXTS(together.items, together.count, DOC_TOGETHER_MAX),
       .flags = FIELD_ASSERTED},
-     .version = DOC_VERSION_TOGETHER, .fits = is_numbered_path,
+     .fits = is_numbered_path,
      .why = "must be a list of numbered modules, such as \"1:tests/test_cart.py\""},
 };
 /* clang-format on */
@@ -155,26 +155,12 @@ void doc_options_take(struct doc_options *self, struct take *in, const json_t *r
         field_read(&doc_options_rows[i].field, self, in, from);
 }
 
-const char *doc_options_find_newer(const struct doc_options *self, unsigned version)
+bool doc_options_has_any(const struct doc_options *self)
 {
-    for (size_t i = 0; i < doc_options_row_count; i++) {
-        const struct doc_option *row = &doc_options_rows[i];
-        if (row->version > version && field_is_set(&row->field, self))
-            return row->field.key;
-    }
-    return NULL;
-}
-
-unsigned doc_options_version(const struct doc_options *self)
-{
-    unsigned version = 1;
-    for (size_t i = 0; i < doc_options_row_count; i++) {
-        const struct doc_option *row = &doc_options_rows[i];
-        assert(row->version >= 1 && row->version <= DOC_VERSION);
-        if (row->version > version && field_is_set(&row->field, self))
-            version = row->version;
-    }
-    return version;
+    for (size_t i = 0; i < doc_options_row_count; i++)
+        if (field_is_set(&doc_options_rows[i].field, self))
+            return true;
+    return false;
 }
 
 uint32_t doc_options_find_bond(const struct doc_options *self, const char *path)

@@ -1,9 +1,8 @@
 /* doc_options: the table of the options that a client can submit with a request.
  *
  * Each member of `struct doc_options` has one row. Like any field of a document, the row drives
- * copying, encoding and decoding. It also gives the protocol version that the option needs, and the
- * rules by which node/submit validates it. An option that is zero, false, NULL or empty is unset:
- * it is not encoded and needs no version. */
+ * copying, encoding and decoding. It also gives the rules by which node/submit validates the
+ * option. An option that is zero, false, NULL or empty is unset, and is not encoded. */
 #ifndef NODE_DOC_DOC_OPTIONS_H
 #define NODE_DOC_DOC_OPTIONS_H
 
@@ -25,7 +24,6 @@ enum doc_option_form {
 
 struct doc_option {
     struct field field; /* the stored form; submissions use the same key */
-    unsigned version;   /* the first protocol version that knows the option */
 
     /* The rest applies only to submissions, so a stricter rule never refuses a stored document. */
     enum doc_option_form form;
@@ -62,11 +60,8 @@ void doc_options_copy(struct doc_options *self, struct arena *arena);
 void doc_options_put(const struct doc_options *self, struct json_out *json);
 void doc_options_take(struct doc_options *self, struct take *in, const json_t *req);
 
-/* Returns the name of an option that is set, and that `version` does not know; or NULL. */
-const char *doc_options_find_newer(const struct doc_options *self, unsigned version);
-
-/* Returns the first protocol version that knows all options that are set; at least 1. */
-unsigned doc_options_version(const struct doc_options *self);
+/* Says whether any option is set. */
+bool doc_options_has_any(const struct doc_options *self);
 
 /* Whether the client may stop the run for its failures: pytest has got --maxfail. */
 bool doc_options_may_stop(const struct doc_options *self);

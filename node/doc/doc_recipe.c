@@ -23,15 +23,6 @@ bool doc_choices_are_equal(const struct doc_choices *a, const struct doc_choices
     return true;
 }
 
-/* Releases differ in their explanations, so only the sources count. */
-bool doc_recipe_has_list(const struct doc_recipe *self, const char *sentence, uint32_t kind,
-                         const char *source)
-{
-    if (self->list || !sentence)
-        return self->list == kind;
-    return str_starts_with(sentence, source) && str_starts_with(sentence + strlen(source), ": ");
-}
-
 bool doc_recipe_is_locked(const struct doc_recipe *self, const char *sentence)
 {
     if (self->list || !sentence)

@@ -46,7 +46,7 @@ struct doc_recipe {
     bool is_built;
     /* The name of the cache folder with the data of `migrate`; or zero. It is no blob. */
     struct hash migration;
-    /* A stored plan may lack these two, so read them through the functions for sentences below. */
+    /* A stored plan may lack these two; see doc_recipe_is_locked(). */
     uint32_t list;  /* a list_number() (runner/env/describe.h); or 0 */
     bool is_locked; /* a lock file has chosen the versions */
     /* A date could be tried, and no setting has decided on one. */
@@ -64,13 +64,9 @@ struct doc_kept {
 bool doc_choice_is_equal(const char *a, const char *b);
 bool doc_choices_are_equal(const struct doc_choices *a, const struct doc_choices *b);
 
-/* A plan's `requirements` is the sentence "[FOLDER/: ]SOURCES: EXPLANATION", which identifies the
- * list of a plan without `list`. Only these functions read it; it may be NULL.
- *
- * The first says whether the plan has the list of this kind and source. The last returns the
- * sentence for display, owned, without an explanation that names the first source again. */
-bool doc_recipe_has_list(const struct doc_recipe *self, const char *sentence, uint32_t kind,
-                         const char *source);
+/* A plan's `requirements` is the sentence "[FOLDER/: ]SOURCES: EXPLANATION". Only these functions
+ * read it; it may be NULL. The first needs it for a stored plan without `list`. The second returns
+ * the sentence for display, owned, without an explanation that names the first source again. */
 bool doc_recipe_is_locked(const struct doc_recipe *self, const char *sentence);
 char *doc_recipe_shorten(const char *sentence);
 

@@ -172,7 +172,7 @@ static const struct field doc_req_rows[] = {
     {FIELD_INLINE(user, doc_user)},
     {"rules", FIELD_UINT(switches.rules, UINT32_MAX)},
     {"lasting", FIELD_BOOL(switches.is_lasting)},
-    {"version", FIELD_UINT(switches.version, DOC_VERSION)},
+    {"version", FIELD_UINT(switches.version, RULES_VERSION)},
     {"node_count", FIELD_UINT(node_count, UINT32_MAX)},
     {"order_ms", FIELD_UINT(order_ms, ID_EVAL_MAX)},
     {"env", FIELD_WORDS(env)},

@@ -117,7 +117,6 @@ const struct job_given *suite_rules_init(struct suite_rules *self,
     given->has_credit = doc_has_format(grading);
     given->loads_own_plugins = grading->loads_own_plugins;
     given->folder = grading->folder;
-    given->keeps_ids = doc_keeps_ids(grading);
     given->seed = derive_seed(rules_seed(grading), given->is_whole ? SUITE_VISIBLE : suite_id);
     if (given->is_whole && suite_id == SUITE_HIDDEN)
         given->hidden_seed = derive_seed(rules_seed(grading), suite_id);

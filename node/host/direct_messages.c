@@ -22,12 +22,6 @@ bool host_peer_is_ready(const struct swim_view *view)
            !(member->flags & WIRE_FLAG_DRAINING);
 }
 
-bool host_peer_serves(const struct swim_view *view, enum wire_feature feature)
-{
-    (void)feature;
-    return host_peer_is_ready(view) && !wire_member_is_worker(&view->member);
-}
-
 /* Dispatches a received message. Returns false if it is for the mesh's state machine instead. */
 bool host_hear_talk(struct host *self, uint64_t peer, const void *bytes, size_t len)
 {

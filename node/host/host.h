@@ -230,9 +230,6 @@ void host_on_talk(struct host *self, enum host_topic topic, const struct host_ta
 /* Says whether a member is another node that takes requests now. */
 bool host_peer_is_ready(const struct swim_view *view);
 
-/* The same, and that it is no worker, with which a script would die. */
-enum wire_feature { WIRE_FEATURE_CALLS };
-bool host_peer_serves(const struct swim_view *view, enum wire_feature feature);
 
 /* Sends a message to a member. Errors: ERR_NOT_FOUND; as of net_send_frame(). */
 int host_send(struct host *self, uint64_t peer, const struct wire_msg *msg) ERR_CHECKED;

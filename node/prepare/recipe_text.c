@@ -78,7 +78,7 @@ static void put_other_options(struct doc_options options, struct buf *out)
     options.is_mirror = options.is_independent = false;
     options.collected = 0;
     options.dist = DOC_DIST_AS_SET;
-    if (!doc_options_find_newer(&options, 0))
+    if (!doc_options_has_any(&options))
         return;
     json_out_init(&json, &text);
     json_out_open_object(&json);
@@ -99,7 +99,7 @@ static void put_setup(const struct recipe *recipe, struct buf *out)
             put_key("setup", setup->commands.items[i], out);
 }
 
-/* A request's "no" stands among its other options, since earlier releases have no `dist = no`. */
+/* A request's "no" stands among its other options. */
 static void put_choice(const struct recipe *recipe, enum setting setting, const json_t *project_ini,
                        struct buf *out)
 {

@@ -109,7 +109,7 @@ int account_read(struct account *self, const char *text, struct err *err)
                : err_set(err, ERR_INVALID, "the hash is too long");
 }
 
-/* Earlier releases do not know "deleted". They see a disabled account with a placeholder name. */
+/* The stored account keeps only a placeholder name, and is disabled. */
 struct doc_fact *account_deletion(const struct doc *doc, struct buf *value, size_t *count)
 {
     const uint64_t last_rev = ID_EVAL_MAX / 2; /* later than any time in ms */

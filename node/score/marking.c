@@ -60,7 +60,7 @@ struct marking marking_of(const struct doc *doc, const struct summary *summary)
     self.state = derive_state(doc, summary, doc_hash_is_set(&project.bundle));
     self.nota_e5 = self.state == MARKING_MARKED ? summary->projects[0].marks.nota_e5 : 0;
     self.scale = summary->scale;
-    self.rules.switches[SWITCH_VERSION] = (uint8_t)doc->req->switches.version;
+    self.confirms = rules_apply(doc->req, RULE_CONFIRMED_ATTEMPTS);
     self.request = doc->req->key_hash ? marking_request(doc->req->key, &doc->req->body) : 0;
     self.disclaimers = disclaimers_of(doc) & ~DISCLAIMER_BIT(DISCLAIMER_NO_SANDBOX);
     self.tree = project.tree;
@@ -102,7 +102,7 @@ void marking_encode(const struct marking *self, struct json_out *json)
     put_count(json, "state", self->state);
     put_count(json, "nota_e5", self->nota_e5);
     put_count(json, "scale", self->scale);
-    put_count(json, "version", self->rules.switches[SWITCH_VERSION]);
+    put_count(json, "version", self->confirms ? RULES_VERSION : 0);
     put_count(json, "request", self->request);
     put_count(json, "caveats", self->disclaimers);
     put_flag(json, "hidden", self->has_hidden);
@@ -122,7 +122,7 @@ struct marking marking_decode(const json_t *entry)
         .state = (enum marking_state)take_uint(&in, from, "state", MARKING_STATES - 1),
         .nota_e5 = (uint32_t)take_uint(&in, from, "nota_e5", UINT32_MAX),
         .scale = (uint32_t)take_uint(&in, from, "scale", DOC_SCALE_MAX),
-        .rules.switches[SWITCH_VERSION] = (uint8_t)take_uint(&in, from, "version", UINT8_MAX),
+        .confirms = take_uint(&in, from, "version", UINT8_MAX) >= RULES_VERSION_CONFIRMED,
         .request = take_uint(&in, from, "request", ID_EVAL_MAX),
         .disclaimers =
             (unsigned)take_uint(&in, from, "caveats", DISCLAIMER_BIT(DISCLAIMER_COUNT) - 1),

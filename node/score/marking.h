@@ -25,8 +25,8 @@ struct marking {
     uint64_t id; /* the evaluation's id */
     uint64_t created_ms;
     struct doc_hand_in hand_in;
-    bool has_hidden;    /* there are hidden tests, whose results a mark would reveal */
-    struct rules rules; /* of a student's run: those of SWITCH_VERSION, which the index stores */
+    bool has_hidden; /* there are hidden tests, whose results a mark would reveal */
+    bool confirms;   /* a student's run with RULE_CONFIRMED_ATTEMPTS */
     enum marking_state
         state;        /* this and the following fields are set only if `hand_in.student` is */
     uint32_t nota_e5; /* the mark times 100,000, before any deduction; 0 unless marked */

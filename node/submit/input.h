@@ -57,7 +57,6 @@ struct submit_input {
     uint64_t assignment; /* SUBMIT_CHECK: the assignment that gets these tests; or 0 */
     uint64_t tests;      /* SUBMIT_CUSTOM: the evaluation that holds the assignment's tests */
     uint64_t seed;       /* the random seed for the tests; 0 draws a new one */
-    struct rules rules;  /* with `seed`: the marking rules of the tests being replaced */
     bool may_move_tests; /* an attempt at the assignment has advised another place for them */
     struct delta draft;  /* SUBMIT_CUSTOM: a request that the stages complete */
     char *draft_bundle;  /* SUBMIT_CUSTOM: the path of the draft's files, if not stored yet */

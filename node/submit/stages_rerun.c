@@ -151,6 +151,7 @@ static int read_marking(struct submit *self, const struct submit_event *event,
                         const struct submit_facts *facts, struct err *err)
 {
     struct submit_input *input = &self->input;
+    (void)facts;
     if (check_earlier(self, event, err))
         return err->code;
     const struct doc_req *req = event->doc->req;
@@ -159,7 +160,6 @@ static int read_marking(struct submit *self, const struct submit_event *event,
         return why ? err_refuse(err, ERR_UNPROCESSABLE, "unprocessable", "%s", why) : 0;
     const struct doc_grading *grading = req->grading;
     input->seed = rules_seed(grading);
-    input->rules = rules_of_mesh(facts->version);
     input->options.trusts_tests |= grading->trusts_tests;
     input->options.earlier = (struct submit_earlier){
         .is_set = true,

@@ -21,7 +21,6 @@ struct submit_facts {
     uint64_t now_ms; /* wall clock */
     uint64_t random;
     uint64_t free_id;         /* a random id that no document has */
-    unsigned version;         /* the newest document version that all members support */
     struct doc_words pythons; /* the Python versions that the mesh offers */
     uint32_t services;        /* the set of services for tests that the mesh offers */
     uint32_t node_count;      /* of the members that run tests */
@@ -136,7 +135,6 @@ struct submit {
     struct intake_result controls; /* the empty project and the solution (enum doc_control) */
     struct opt_list env_names;
     struct buf question;           /* the survey's input, as JSON */
-    struct rules rules;            /* of the tests, fixed at the survey even if the mesh changes */
     char *top_name;                /* the name for a project at the top of the archive */
     struct git_url token_url;      /* the first repository: only its host gets the token */
     struct hash base;              /* the bundle of the tests that are replaced */

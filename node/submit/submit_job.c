@@ -428,7 +428,6 @@ static struct submit_effect next_effect(struct submit_job *self, const struct su
     host_list_pythons(config->host, &pythons);
     struct submit_facts facts = {.now_ms = clock_wall_ms(),
                                  .free_id = backend_draw_id(self->backend),
-                                 .version = DOC_VERSION,
                                  .is_draining = self->backend->is_draining,
                                  .pythons = doc_words_of(&pythons),
                                  .services = host_find_services(config->host),

@@ -309,7 +309,7 @@ def name_formats(root: str, question: Mapping[str, Any]) -> dict[str, Any]:
         return report_error(tree, error)
 
 
-def survey_project(root: str, has_real_runners: bool = True) -> tuple[list[str], list[str], list[str], bool]:
+def survey_project(root: str) -> tuple[list[str], list[str], list[str], bool]:
     """Returns the names of the formats that this project adds, the packages of all formats, notes, and whether the
     student may add no package."""
     index: dict[str, Any] = {"formats": {}, "packages": []}

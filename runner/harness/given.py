@@ -177,9 +177,8 @@ class Guard(plugin.Recorder):
         self.foreign: list[pytest.Item] = []
         self.error: BaseException | None = None  # the exception of the phase that is reported next
         self.alarm = late.Alarm(root, job["given"]["import_ms"])
-        self.titles = titles.Titles() if job["given"]["keeps_ids"] else None
-        if self.titles:
-            self.helpers.append(self.titles)
+        self.titles = titles.Titles()
+        self.helpers.append(self.titles)
 
     def _send_notes(self) -> None:
         """Sends the pending notes. Call it only while a module is current, since the node attributes them to one."""
@@ -316,8 +315,7 @@ class Guard(plugin.Recorder):
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_logreport(self, report: Any) -> None:
-        if self.titles:
-            self.titles.restore(report)
+        self.titles.restore(report)
         if report.nodeid not in self.indexes:
             return
         self._send_notes()

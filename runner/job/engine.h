@@ -154,7 +154,6 @@ struct job_given {
     bool is_whole;   /* the suite is a complete run, or a second run (node/doc/doc_runs.h) */
     bool has_credit; /* the evaluation has a format, so its tests may be told their credit */
     bool loads_own_plugins; /* as in struct doc_grading */
-    bool keeps_ids;        /* doc_keeps_ids() */
     const char *folder;    /* as in struct doc_grading; or NULL */
 };
 

@@ -127,7 +127,7 @@ static bool take_credit(struct verdict *self, const struct record *record)
     const struct record_credit *told = &record->credit.told;
     bool is_title = !told->has_points && !told->has_score && !told->is_withheld &&
                     told->visibility == VISIBILITY_ALL && record->credit.hint.len == 0;
-    if (!self->given || !(self->given->has_credit || (self->given->keeps_ids && is_title)))
+    if (!self->given || !(self->given->has_credit || is_title))
         return tampered(self, "a test without a format is given credit");
     if (record->credit.index >= self->case_count)
         return tampered(self, "an unknown test is given credit");

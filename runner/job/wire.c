@@ -104,9 +104,8 @@ static void put_given(msgpack_packer *packer, const struct wire_job *job)
         msgpack_pack_nil(packer);
         return;
     }
-    msgpack_pack_map(packer, 10);
+    msgpack_pack_map(packer, 9);
     put_key_text(packer, "folder", given->folder ? given->folder : "");
-    put_key_flag(packer, "keeps_ids", given->keeps_ids);
     put_key_flag(packer, "loads_own_plugins", given->loads_own_plugins);
     put_key_count(packer, "hidden_seed", given->hidden_seed);
     put_key_flag(packer, "has_formats", given->has_credit);

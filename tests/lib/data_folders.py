@@ -26,10 +26,10 @@ from node import ROOT, Node
 
 FOLDER = Path(ROOT, "tests", "e2e", "upgrades", "data")
 MADE_BY = {
-    "format-2-classes": "a4f71426544a131dc41569024e842714177f0d95",
-    "format-3-classes": "3fc932f707e5a7375ee983cf9b6604f1ab076130",
-    "format-4-classes": "cb011e49beca099683087b7c7132c4ca39a19f9b",
-    "format-5-classes": "130d947043e7f46e428973723e258436ff897216",  # 0.3.0
+    "format-2-classes": released.V0_1,
+    "format-3-classes": released.V0_2A,
+    "format-4-classes": released.V0_2B,
+    "format-5-classes": released.V0_3,
     "format-10": released.V0_8,
 }
 LEFT_OUT = ("envs", "cache", "runtime", "node.a.json", "node.b.json", "operator.token", "peers.txt")

@@ -1,12 +1,16 @@
-"""The program of the last release, built from this repository's history."""
+"""The programs of earlier releases, built from this repository's history. CI builds only the last one."""
 
 import contextlib
 import fcntl
 import os
 import subprocess
 
-from node import ROOT
+from node import FULL, ROOT
 
+V0_1 = "a4f71426544a131dc41569024e842714177f0d95"
+V0_2A = "3fc932f707e5a7375ee983cf9b6604f1ab076130"  # the first one with assignments
+V0_2B = "cb011e49beca099683087b7c7132c4ca39a19f9b"  # the first one with the real runners of other graders
+V0_3 = "130d947043e7f46e428973723e258436ff897216"
 V0_8 = "a741bab5b16d653461b901041ed26730d9ecc430"
 FOLDER = os.path.join(ROOT, "build", "released")
 BUILD_S = 600
@@ -17,7 +21,8 @@ class NoHistory(Exception):
 
 
 def program(commit: str = V0_8) -> str:
-    """Builds the program once, and returns its path. Only data_folders.py asks for another release."""
+    """Builds the program once, and returns its path."""
+    assert commit == V0_8 or FULL or not os.environ.get("TESTMESH_TEST_KINDS"), "this test needs the marker soak"
     path = os.path.join(FOLDER, commit, "build", "testmesh")
     os.makedirs(FOLDER, exist_ok=True)
     with open(os.path.join(FOLDER, "lock"), "w") as lock:

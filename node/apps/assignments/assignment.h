@@ -59,7 +59,7 @@ struct assignment_tests {
     uint64_t previous; /* the check before the last change; 0: none */
     uint64_t changed_ms;
     uint64_t seed;          /* secret; stays when the tests change */
-    uint32_t marking_rules; /* rules_marking() */
+    uint32_t marking_rules; /* 1 with RULE_REAL_RUNNERS, else 0 */
     const json_t *warnings; /* borrowed: texts on what they lost of the previous tests; or NULL */
     uint32_t scale;
     bool has_solution;

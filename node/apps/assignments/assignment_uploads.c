@@ -192,7 +192,6 @@ void assignments_set_tests(struct http_exchange *x, void *arg)
     input->assignment = self->id;
     input->stages = replace_tests_stages;
     input->seed = ledger->assignment->tests.seed;
-    input->rules = rules_of_mesh(DOC_VERSION);
     input->may_move_tests =
         do_attempts_advise_move(self->pending.request.backend->config.store, ledger);
     assignment_request_submit(self, on_later_check);

@@ -143,7 +143,8 @@ void edits_set_tests(struct edits *self, const struct doc *doc, uint64_t id,
         json_pack("{s:I, s:I, s:I, s:i, s:b}", "id", (json_int_t)id, "previous",
                   (json_int_t)before.tests.id, "seed", (json_int_t)rules_seed(grading), "scale",
                   (int)doc_scale(grading), "solution", has_solution);
-    json_object_set_new(value, "rules", json_integer(rules_marking(rules_of_tests(grading))));
+    json_object_set_new(value, "rules",
+                        json_integer(rules_apply_to_tests(grading, RULE_REAL_RUNNERS)));
     json_object_set_new(value, "documents", json_boolean(takes_documents));
     if (json_array_size(self->warnings) > 0)
         json_object_set(value, "warnings", self->warnings);

@@ -72,13 +72,13 @@ static bool is_provisional(const struct marking *run)
 }
 
 /* Prefers the run with the lowest state. Among equals the first wins, except among faults: the last
- * fault determines when to run again. Stored marks stay, so only a run of a newer release replaces
+ * fault determines when to run again. Stored marks stay, so only a run that `confirms` replaces
  * a provisional one. */
 static bool is_better(const struct marking *later, const struct marking *earlier)
 {
     return !earlier || later->state < earlier->state || earlier->state == MARKING_FAULT ||
            (is_provisional(earlier) && has_verdict(later) && !is_provisional(later) &&
-            rules_have(later->rules, RULE_CONFIRMED_ATTEMPTS));
+            later->confirms);
 }
 
 static void choose_runs(struct ledger_attempt *self, const struct assignment *assignment,
@@ -144,8 +144,7 @@ static void judge_attempt(struct ledger_attempt *self, const struct ledger *ledg
         self->mark_e5 = deduct_late_penalty(settings, self->run, self->late_days);
     }
     self->is_unconfirmed = self->is_permitted && is_provisional(self->run) &&
-                           (rules_have(self->run->rules, RULE_CONFIRMED_ATTEMPTS) ||
-                            self->run->created_ms < assignment->confirm_ms);
+                           (self->run->confirms || self->run->created_ms < assignment->confirm_ms);
 }
 
 /* ---- one student ----------------------------------------------------------------------------- */

@@ -15,7 +15,8 @@ struct calls_peer *call_list_peers(const struct call_host *host, size_t *count)
     for (size_t i = 0; i < swim_count(swim); i++) {
         struct swim_view view;
         swim_at(swim, i, &view);
-        if (host_peer_serves(&view, WIRE_FEATURE_CALLS))
+        /* A worker takes no scripts, because they would die with it. */
+        if (host_peer_is_ready(&view) && !wire_member_is_worker(&view.member))
             peers[(*count)++] = (struct calls_peer){.node = id_node_short(&view.member.node),
                                                     .slots = view.member.caps.slots};
     }

@@ -36,7 +36,6 @@ REWORDINGS = {
     "node/report/project_notes.c": {"tests left to the caller's machine": "local tests"},
     "node/score/as_of.c": {'"packages as of %s"': '"the date is %s"'},
     "node/submit/rerun_delta.c": {"has no effect: a rerun": "is ignored, as a rerun", "the earlier versions of": "old"},
-    "node/submit/stages_accept.c": {"runs a release before 0.3.0": "is old"},
 }
 REMOVED = "AttributeError(\"module 'lib' has no attribute 'old'%s\")"
 PROJECTS = {
@@ -109,7 +108,7 @@ def check_program(program: str, folder: Path) -> None:
 
 def check_stored(program: str, folder: Path) -> None:
     try:
-        earlier = released.program(released.LATEST)
+        earlier = released.program(released.V0_3)
     except released.NoHistory as reason:
         pytest.skip(str(reason))
     with Node(folder, program=earlier) as node:

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Iterator
 
 import pytest
+import released
 import zips
 from course import STAFF, Course, token_options
 from node import PROGRAM, Node, environment
@@ -60,7 +61,7 @@ def test_namesakes_are_never_guessed(node: Node) -> None:
 
 
 @pytest.mark.soak
-def test_links_of_the_latest_release_stay(old_program: str, tmp_path: Path) -> None:
+def test_links_of_the_first_assignments_stay(tmp_path: Path) -> None:
     rosters = ["ID,Name,Gruppe,Bewertung,Bestwertung\nTeilnehmer/in1,Ivo,Standard-Gruppe,,20\n"
                "Teilnehmer/in2,Tess,Standard-Gruppe,,20\n",
                "Name;Vorname\nOkoro;Uta\n", "Name,Tutor,Email\nAna,tutor@example.org,ana@example.org\n",
@@ -72,7 +73,7 @@ def test_links_of_the_latest_release_stay(old_program: str, tmp_path: Path) -> N
         links = re.findall(rb"tml_\w+", course.ask("GET", course.path + "/links.csv").body)
         return {*links, *((row["id"], row["project"]) for row in course.read()["students"])}
 
-    with Node(tmp_path, *token_options(tmp_path), program=old_program) as old:
+    with Node(tmp_path, *token_options(tmp_path), program=released.program(released.V0_2A)) as old:
         course = Course.create(old, STAFF, TESTS, rosters[0])
         students = add_all(course)
     with Node(tmp_path, *token_options(tmp_path)) as new:

@@ -303,8 +303,8 @@ def test_any_sequence_ends_as_one_fresh_run(school: Node, tmp_path: Path, kind: 
 
 
 @pytest.mark.soak
-def test_a_time_limit_of_0_5_outlasts_several_reruns(tmp_path: Path) -> None:
-    with Node(tmp_path / "node", program=released.program(released.V0_5)) as old:
+def test_a_time_limit_of_0_3_outlasts_several_reruns(tmp_path: Path) -> None:
+    with Node(tmp_path / "node", program=released.program(released.V0_3)) as old:
         desk = Desk(old, tmp_path)
         desk.type("run class --tests first --test-timeout 200s")
     with Node(tmp_path / "node") as desk.node:

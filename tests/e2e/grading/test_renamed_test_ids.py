@@ -65,7 +65,7 @@ def test_a_hidden_line_matches_although_the_empty_project_cannot_be_set_up(node:
 @pytest.mark.soak
 def test_the_last_release_keeps_its_marks_and_new_runs_are_corrected(tmp_path: Path) -> None:
     try:
-        program = released.program(released.RECIPES)
+        program = released.program(released.V0_2B)
     except released.NoHistory as why:
         pytest.skip(str(why))
 

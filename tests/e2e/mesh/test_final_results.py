@@ -137,7 +137,7 @@ def test_the_key_of_a_lost_result_gets_another_id(own_node: Node) -> None:
 
 def previous_release() -> str:
     try:
-        return released.program(released.LATEST)
+        return released.program(released.V0_3)
     except released.NoHistory as why:
         pytest.skip(str(why))
 

@@ -117,7 +117,7 @@ def test_the_promises_hold(histories: dict[int, Future[Path]], seed: int) -> Non
 @pytest.mark.soak
 def test_the_release_before_the_promises_breaks_each_of_them(record: Record) -> None:
     try:
-        program = released.program(released.RECIPES)
+        program = released.program(released.V0_2B)
     except released.NoHistory as why:
         pytest.skip(str(why))
     broken: set[int] = set()

@@ -125,7 +125,7 @@ def test_a_copied_environment_is_sound(tmp_path: Path) -> None:
 @pytest.mark.soak
 def test_an_environment_of_the_last_release_is_adopted(tmp_path: Path) -> None:
     try:
-        program = released.program(released.ASSIGNMENTS)
+        program = released.program(released.V0_2A)
     except released.NoHistory as why:
         pytest.skip(str(why))
     with Node(tmp_path, program=program) as old:

@@ -119,7 +119,7 @@ def test_a_damaged_backup_is_named_and_repaired(data: Path, backup: Path, tmp_pa
 
 
 @pytest.mark.parametrize("release", [pytest.param(released.V0_8, id="0.8.0", marks=pytest.mark.ci),
-                                     pytest.param(released.ALL[4], id="0.3.0", marks=pytest.mark.soak)])
+                                     pytest.param(released.V0_3, id="0.3.0", marks=pytest.mark.soak)])
 def test_a_backup_of_an_earlier_release(tmp_path: Path, release: str) -> None:
     try:
         old = released.program(release)

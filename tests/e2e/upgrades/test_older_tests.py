@@ -1,17 +1,14 @@
 """Tests that an older release has stored run in today's way, and equal files never get two marks without a warning."""
 from __future__ import annotations
 
-import json
-import subprocess
 from pathlib import Path
 from typing import Any, Iterator, NamedTuple
 
 import calculators
 import pytest
-import released
 import zips
 from course import STAFF, Course, token_options
-from data_folders import TESTS, archive_of, evaluate, read
+from data_folders import TESTS, evaluate, read, unpack
 from node import Node
 
 pytestmark = pytest.mark.ci
@@ -26,9 +23,9 @@ class Stored(NamedTuple):
 
 @pytest.fixture
 def stored(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Stored]:
-    subprocess.run(["tar", "--no-same-owner", "-xf", archive_of(request.param)], cwd=tmp_path, check=True)
-    responses = json.loads((tmp_path / "responses.json").read_text())
-    graded = next(path for path, body in responses.items() if isinstance(body, dict) and "Eva" in body.get("projects", ()))
+    responses = unpack(request.param, tmp_path)
+    graded = next(path for path, body in responses.items()
+                  if isinstance(body, dict) and "Eva" in body.get("projects", ()))
     with Node(tmp_path, *token_options(tmp_path), is_warm=True) as node:
         yield Stored(Course(node, STAFF, read(node, "/assignments")["items"][0]["id"]), graded)
 
@@ -42,7 +39,7 @@ def count_reused(document: Any) -> int:
     return sum(bool(row.get("cached")) for modules in document["module_results"].values() for row in modules.values())
 
 
-@pytest.mark.parametrize("stored", [released.ASSIGNMENTS], indirect=True)
+@pytest.mark.parametrize("stored", ["format-3"], indirect=True)
 def test_a_hand_in_has_no_mark_under_marking_rules_0_until_the_tests_are_sent_again(stored: Stored) -> None:
     course = stored.course
     before = course.wait_marked()
@@ -60,7 +57,7 @@ def test_a_hand_in_has_no_mark_under_marking_rules_0_until_the_tests_are_sent_ag
     assert students["Zoé"]["counted"]["received_at"] == receipt["received_at"]
 
 
-@pytest.mark.parametrize("stored", [released.V0_7], indirect=True)
+@pytest.mark.parametrize("stored", ["format-9"], indirect=True)
 def test_a_hand_in_to_an_older_generation_is_marked_and_the_staff_are_told(stored: Stored) -> None:
     course = stored.course
     course.hand_in("Zoé", PATCHED)
@@ -69,7 +66,7 @@ def test_a_hand_in_to_an_older_generation_is_marked_and_the_staff_are_told(store
     send_tests(course)
 
 
-@pytest.mark.parametrize("stored", [released.ASSIGNMENTS, released.V0_7], indirect=True)
+@pytest.mark.parametrize("stored", ["format-3", "format-9"], indirect=True)
 def test_only_the_first_rerun_of_an_older_class_runs_everybody_again(stored: Stored) -> None:
     node = stored.course.node
     before = read(node, stored.graded)["projects"]

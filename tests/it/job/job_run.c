@@ -619,7 +619,7 @@ int main(int argc, char **argv)
     run.spec = (struct job_spec){.project = "project", .limits = JOB_LIMITS_DEFAULT};
     run.spec.environment.key = "test";
     run.given =
-        (struct job_given){.points = run.points, .files = run.files, .seed = 1, .keeps_ids = true};
+        (struct job_given){.points = run.points, .files = run.files, .seed = 1};
     run.spec.environment.binds = run.binds;
     run.spec.asked.variables = run.variables;
     take_options(argc, argv, &config);

@@ -455,9 +455,9 @@ static void a_late_retry_waits_while_its_first_copy_may_be_refused(void **unused
     }
 }
 
-static struct marking of_version(unsigned version, bool is_provisional, struct marking run)
+static struct marking as_stored(bool confirms, bool is_provisional, struct marking run)
 {
-    run.rules = rules_of_mesh(version);
+    run.confirms = confirms;
     run.disclaimers = is_provisional ? DISCLAIMER_BIT(DISCLAIMER_PROVISIONAL) : 0;
     return run;
 }
@@ -467,21 +467,22 @@ static void a_provisional_mark_counts_until_a_new_run_confirms_one(void **unused
     (void)unused;
     owned_course course;
     course_init(&course, "{}", "Ana\n", false);
-    const unsigned new = rules_first_version(RULE_CONFIRMED_ATTEMPTS);
-    const struct marking first = of_version(new, true, run(&course, 10, MARKING_MARKED, 11));
+    const struct marking first = as_stored(true, true, run(&course, 10, MARKING_MARKED, 11));
     const struct {
         struct marking second;
         uint32_t mark;
         bool is_due;
     } rows[] = {
-        {of_version(new, false, run(&course, 10, MARKING_RUNNING, 0)), 11, false},
-        {of_version(new, false, run(&course, 10, MARKING_FAULT, 0)), 11, true},
-        {of_version(new, true, run(&course, 10, MARKING_MARKED, 12)), 11, true},
-        {of_version(0, false, run(&course, 10, MARKING_MARKED, 12)), 11, true},
-        {of_version(new, false, run(&course, 10, MARKING_MARKED, 12)), 12, false},
+        {as_stored(true, false, run(&course, 10, MARKING_RUNNING, 0)), 11, false},
+        {as_stored(true, false, run(&course, 10, MARKING_FAULT, 0)), 11, true},
+        {as_stored(true, true, run(&course, 10, MARKING_MARKED, 12)), 11, true},
+        {as_stored(false, false, run(&course, 10, MARKING_MARKED, 12)), 11, true},
+        {as_stored(true, false, run(&course, 10, MARKING_MARKED, 12)), 12, false},
     };
     LEDGER(alone, course, first);
     assert_true(ledger_needs_confirmation(alone.rows[0].counted, 0));
+    LEDGER(stored, course, as_stored(false, true, first));
+    assert_false(ledger_needs_confirmation(stored.rows[0].counted, DAY_MS));
     for (size_t i = 0; i < countof(rows); i++) {
         LEDGER(ledger, course, first, rows[i].second);
         const struct ledger_attempt *attempt = ledger.rows[0].counted;

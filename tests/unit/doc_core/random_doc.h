@@ -7,7 +7,6 @@
 #include "node/doc/doc_json.h"
 #include "proto/base/mem.h"
 #include "proto/base/rand.h"
-#include "tests/lib/switches.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -98,8 +97,8 @@ static const struct doc_req random_req = {
     .rerun_of = ID_EVAL_MAX,
     .origin = ID_EVAL_MAX - 1,
     .who = 77,
-    .switches.version = DOC_VERSION,
-    .switches.rules = DOC_RULES_RECIPES,
+    .switches.version = RULES_VERSION,
+    .switches.rules = 2,
     .env = {random_words, 2},
     .given_variables = {random_variables, 2},
     .services = 3,

@@ -7,7 +7,6 @@
 #include "node/doc/doc_options.h"
 #include "node/doc/doc_tables.h"
 #include "proto/base/rand.h"
-#include "tests/lib/switches.h"
 
 #include <string.h>
 
@@ -203,7 +202,7 @@ static inline void fill_struct(struct filler *self, const struct field_table *ta
         fence->rep_count = draw_flag(self) ? countof(replicas) : 0;
     } else if (table == &doc_past_table) {
         struct doc_past *past = object;
-        past->version = (unsigned)draw_number(self, DOC_VERSION);
+        past->version = (unsigned)draw_number(self, RULES_VERSION);
         past->summary = draw_text(self, DOC_PAST_TEXT_MAX);
     } else if (table == &delta_table) {
         struct delta *delta = object;

@@ -136,17 +136,6 @@ static void an_evaluation_has_no_facts(void **unused)
     }
 }
 
-/* A node of the first release never hears of them. */
-static void earlier_nodes_do_not_know_them(void **unused)
-{
-    (void)unused;
-    struct doc *doc = doc_new(ID);
-    put(doc, "account", 1, "");
-    assert_int_equal(doc_version(doc), DOC_VERSION_FACTS);
-    assert_true(doc_version(doc) > 1);
-    doc_free(doc);
-}
-
 static void wrong_facts_are_refused(void **unused)
 {
     (void)unused;
@@ -167,11 +156,8 @@ static void wrong_facts_are_refused(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_larger_revision_wins),
-        cmocka_unit_test(any_order_gives_one_document),
-        cmocka_unit_test(a_document_is_read_back),
-        cmocka_unit_test(an_evaluation_has_no_facts),
-        cmocka_unit_test(earlier_nodes_do_not_know_them),
+        cmocka_unit_test(the_larger_revision_wins), cmocka_unit_test(any_order_gives_one_document),
+        cmocka_unit_test(a_document_is_read_back),  cmocka_unit_test(an_evaluation_has_no_facts),
         cmocka_unit_test(wrong_facts_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

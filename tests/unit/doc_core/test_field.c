@@ -2,7 +2,6 @@
  */
 #include "node/doc/doc_copy.h"
 #include "node/doc/doc_json.h"
-#include "tests/lib/switches.h"
 #include "tests/unit/doc_core/random_fields.h"
 #include "tests/unit/doc_core/released_docs.h"
 

@@ -5,7 +5,6 @@
 
 #include "node/score/weights.h"
 #include "proto/base/mem.h"
-#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -95,7 +94,7 @@ static inline void describe(const char *empty, const char *solution, const char 
 {
     memset(&course, 0, sizeof course);
     course.req = (struct doc_req){.name = "class",
-                                  .switches.rules = DOC_RULES_RECIPES,
+                                  .switches.rules = 2,
                                   .grading = &course.grading,
                                   .projects = course.projects};
     for (size_t m = 0; m < MODULES; m++)
@@ -110,7 +109,7 @@ static inline void describe(const char *empty, const char *solution, const char 
                              .switches.seed = 1,
                              .control_count = solution ? 2 : empty != NULL,
                              .settings_path = "testmesh.ini",
-                             .switches.rules = DOC_MARKING_REAL_RUNNERS,
+                             .switches.rules = RULES_MARKING,
                              .switches.has_evidence = true};
 }
 

@@ -2,7 +2,6 @@
 #include "node/score/weights.h"
 
 #include "proto/base/mem.h"
-#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -105,7 +104,6 @@ static void grade(const struct course *course)
     doc = doc_new(7);
     hear((struct delta){.req =
                             &(struct doc_req){.name = "class",
-                                              .switches.rules = DOC_RULES,
                                               .grading = &grading,
                                               .projects = projects,
                                               .project_count = STUDENTS + grading.control_count}});

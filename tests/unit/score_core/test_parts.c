@@ -6,7 +6,6 @@
 #include "node/score/summary.h"
 #include "proto/base/mem.h"
 #include "proto/base/rand.h"
-#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -91,8 +90,7 @@ static int plan_files(void **unused)
         {"a.py", 1}, {"b.py", 1}, {"b.py", 1}, {"b.py", 1}, {"c.py", 1}};
     static const struct slices slices[] = {
         {0, 64, 0}, {0, 10, 0}, {10, 11, 0}, {11, 64, 0}, {0, 64, 0}};
-    struct doc_req req = {
-        .name = "p", .switches.rules = DOC_RULES, .projects = &project, .project_count = 1};
+    struct doc_req req = {.name = "p", .projects = &project, .project_count = 1};
     struct doc_plan plan = {
         .ballot = {1, 1}, .modules = modules, .slices = slices, .module_count = countof(modules)};
     doc = doc_new(12345);

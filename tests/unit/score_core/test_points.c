@@ -1,7 +1,6 @@
 /* The worth of functions and modules in the less common courses. */
 #include "graded.h"
 #include "node/score/kept_weights.h"
-#include "tests/lib/switches.h"
 
 static void an_attempt_without_a_solution_weighs_each_function_the_same(void **unused)
 {
@@ -144,7 +143,7 @@ static void a_rounded_maximum_costs_no_points(void **unused)
         .is_reported = true, .has_points = true, .points = 666500000, .earned = 666500000};
     POINTS({.what = "a.py", .milli = 667, .is_of_format = true});
     expect("20");
-    course.grading.switches.rules = DOC_MARKING_IMITATED;
+    course.grading.switches.rules = 0;
     expect("19.99");
 }
 

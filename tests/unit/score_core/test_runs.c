@@ -2,7 +2,6 @@
 #include "node/doc/doc_runs.h"
 #include "node/score/summary.h"
 #include "proto/base/mem.h"
-#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -64,10 +63,9 @@ static void begin(uint32_t visible_milli)
         .point_count = 1,
         .switches.seed = 1,
         .control_count = 1,
-        .switches.rules = DOC_MARKING_REAL_RUNNERS};
+        .switches.rules = RULES_MARKING};
     doc = doc_new(7);
     hear((struct delta){.req = &(struct doc_req){.name = "class",
-                                                 .switches.rules = DOC_RULES,
                                                  .grading = &grading,
                                                  .projects = projects,
                                                  .project_count = countof(projects)}});

@@ -1,7 +1,6 @@
 /* Marks that may yet be withheld are not shown while the class runs. */
 #include "node/score/summary.h"
 #include "proto/base/mem.h"
-#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -43,7 +42,7 @@ static void add_project(struct doc *doc, uint32_t p, char result)
 }
 
 /* Of the first of three students. The fourth result is that of the empty project. */
-static enum shown judge(const char *results, enum doc_marking rules, bool trusts_tests)
+static enum shown judge(const char *results, uint32_t rules, bool trusts_tests)
 {
     static const struct doc_project projects[] = {{.name = "a", .source = ""},
                                                   {.name = "b", .source = ""},
@@ -56,7 +55,6 @@ static enum shown judge(const char *results, enum doc_marking rules, bool trusts
                                         .switches.rules = rules,
                                         .trusts_tests = trusts_tests};
     struct doc_req req = {.name = "class",
-                          .switches.rules = DOC_RULES,
                           .grading = &grading,
                           .projects = projects,
                           .project_count = countof(projects)};
@@ -85,10 +83,10 @@ static void test_a_mark_appears_once_a_result_speaks_for_the_tests(void **unused
                  {"yyfc", MARKED}};
     (void)unused;
     for (size_t i = 0; i < countof(cases); i++) {
-        if (judge(cases[i].results, DOC_MARKING_REAL_RUNNERS, false) != cases[i].shown)
+        if (judge(cases[i].results, RULES_MARKING, false) != cases[i].shown)
             fail_msg("%s", cases[i].results);
-        assert_int_equal(judge(cases[i].results, DOC_MARKING_REAL_RUNNERS, true), MARKED);
-        assert_int_equal(judge(cases[i].results, DOC_MARKING_IMITATED, false), MARKED);
+        assert_int_equal(judge(cases[i].results, RULES_MARKING, true), MARKED);
+        assert_int_equal(judge(cases[i].results, 0, false), MARKED);
     }
 }
 

@@ -5,7 +5,6 @@
 #include "node/score/kept_weights.h"
 #include "proto/base/mem.h"
 #include "proto/base/rand.h"
-#include "tests/lib/switches.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -112,7 +111,6 @@ static void grade(const struct course *course)
     tear_down(NULL);
     doc = doc_new(7);
     hear((struct delta){.req = &(struct doc_req){.name = "class",
-                                                 .switches.rules = DOC_RULES,
                                                  .grading = &grading,
                                                  .projects = projects,
                                                  .project_count = count + grading.control_count}});

@@ -2,7 +2,6 @@
 #include "graded.h"
 #include "node/score/doubts.h"
 #include "node/score/lacking.h"
-#include "tests/lib/switches.h"
 
 #define NO_YAML "ModuleNotFoundError: No module named 'yaml'"
 
@@ -258,7 +257,7 @@ static void an_import_of_the_tests_that_no_project_gets_past_withholds(void **un
     expect("6.667 13.33 6.667");
     course.works[0].recs[1].missing = "earlier b.py, line 1\n";
     expect("- - - missing-package!");
-    course.grading.switches.rules = DOC_MARKING_IMITATED;
+    course.grading.switches.rules = 0;
     expect("6.667 13.33 6.667");
 }
 

@@ -145,11 +145,8 @@ static void world_fini(struct world *self)
 static struct submit_effect step(struct world *self, const struct submit_event *event)
 {
     static const char *const hosts[] = {"github.com"};
-    const struct submit_facts facts = {.now_ms = 1,
-                                       .free_id = FREE_ID,
-                                       .version = DOC_VERSION,
-                                       .module_timeout_ms = 60000,
-                                       .git_hosts = {hosts, 1}};
+    const struct submit_facts facts = {
+        .now_ms = 1, .free_id = FREE_ID, .module_timeout_ms = 60000, .git_hosts = {hosts, 1}};
     return submit_step(&self->submit, event, &facts);
 }
 
@@ -373,7 +370,7 @@ static void a_limited_user_owns_what_they_submit_and_nothing_else(void **unused)
 static void a_repeated_hand_in_is_not_refused_while_the_first_is_unconfirmed(void **unused)
 {
     (void)unused;
-    const struct submit_facts facts = {.version = DOC_VERSION};
+    const struct submit_facts facts = {0};
     for (enum mesh_standing standing = MESH_UNKNOWN; standing <= MESH_UNSURE; standing++) {
         struct submit submit = {
             .input = {.kind = SUBMIT_CUSTOM, .stages = hand_in_stages, .key = mem_strdup("key")}};

@@ -8,6 +8,7 @@ import classrooms
 import gradescope_course
 import ipynb
 import pytest
+import released
 import zips
 from course import STAFF, Course, ask, token_options
 from node import PROGRAM, Node
@@ -70,8 +71,8 @@ def marks(document: Any) -> Marks:
 
 
 @pytest.fixture
-def old_node(old_program: str, tmp_path: Path) -> Iterator[Node]:
-    with Node(tmp_path, *token_options(tmp_path), program=old_program) as node:
+def old_node(tmp_path: Path) -> Iterator[Node]:
+    with Node(tmp_path, *token_options(tmp_path), program=released.program(released.V0_2A)) as node:
         yield node
 
 

@@ -7,6 +7,7 @@ from typing import Any
 
 import calculators
 import pytest
+import released
 from course import STAFF, Course, token_options
 from node import PROGRAM, Node
 
@@ -62,8 +63,8 @@ def check_switching(course: Course) -> None:
 
 
 @pytest.mark.soak
-def test_a_data_folder_opens_with_the_same_marks(old_program: str, tmp_path: Path) -> None:
-    with Node(tmp_path, *token_options(tmp_path), program=old_program) as node:
+def test_a_data_folder_opens_with_the_same_marks(tmp_path: Path) -> None:
+    with Node(tmp_path, *token_options(tmp_path), program=released.program(released.V0_2A)) as node:
         course = start_course(node)
         overtake_extension(course)
         before = read_results(course)
