@@ -41,6 +41,7 @@ struct doc_standing {
     bool has_nota;
     bool is_provisional;
     bool is_pending;            /* the attempt waits for a run */
+    bool awaits_tests;          /* its run has `doc_grading.is_unmarked` */
     enum doc_counting counting; /* set only in a single attempt's evaluation */
     uint32_t nota_e5;           /* the mark after the deduction */
     uint32_t deducted_e5;       /* from the tests' mark, and at most that mark */

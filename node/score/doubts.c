@@ -495,9 +495,9 @@ void doubts_find(struct summary *summary, const struct doc *doc, const struct we
         return;
     for (size_t p = 0; p < summary->project_count + summary->control_count; p++)
         self.is_over = self.is_over && summary->projects[p].phase == SUMMARY_FINISHED;
-    if (summary->control_count == 0) {
+    if (weights->grading->module_count == 0) {
         check_without_modules(&self);
-    } else {
+    } else if (summary->control_count > 0) { /* a rerun of the oldest tests has none */
         check_syntax(&self);
         bool is_broken =
             summary->withheld != NULL; /* then findings on single tests would be noise */

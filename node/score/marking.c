@@ -59,6 +59,8 @@ struct marking marking_of(const struct doc *doc, const struct summary *summary)
     doc_project(doc, 0, &project);
     self.state = derive_state(doc, summary, doc_hash_is_set(&project.bundle));
     self.nota_e5 = self.state == MARKING_MARKED ? summary->projects[0].marks.nota_e5 : 0;
+    self.awaits_tests =
+        self.state == MARKING_UNMARKED && summary->grading && summary->grading->is_unmarked;
     self.scale = summary->scale;
     self.confirms = rules_apply(doc->req, RULE_CONFIRMED_ATTEMPTS);
     self.request = doc->req->key_hash ? marking_request(doc->req->key, &doc->req->body) : 0;
@@ -105,6 +107,7 @@ void marking_encode(const struct marking *self, struct json_out *json)
     put_count(json, "version", self->confirms ? RULES_VERSION : 0);
     put_count(json, "request", self->request);
     put_count(json, "caveats", self->disclaimers);
+    put_flag(json, "awaits_tests", self->awaits_tests);
     put_flag(json, "hidden", self->has_hidden);
     put_hash(json, "tree", &self->tree);
     put_symptoms(json, &self->symptoms);
@@ -126,6 +129,7 @@ struct marking marking_decode(const json_t *entry)
         .request = take_uint(&in, from, "request", ID_EVAL_MAX),
         .disclaimers =
             (unsigned)take_uint(&in, from, "caveats", DISCLAIMER_BIT(DISCLAIMER_COUNT) - 1),
+        .awaits_tests = take_flag(&in, from, "awaits_tests"),
         .has_hidden = take_flag(&in, from, "hidden"),
         .symptoms = take_symptoms(&in, from),
         .tree = take_hash(&in, from, "tree")};

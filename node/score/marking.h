@@ -28,9 +28,10 @@ struct marking {
     bool has_hidden; /* there are hidden tests, whose results a mark would reveal */
     bool confirms;   /* a student's run with RULE_CONFIRMED_ATTEMPTS */
     enum marking_state
-        state;        /* this and the following fields are set only if `hand_in.student` is */
-    uint32_t nota_e5; /* the mark times 100,000, before any deduction; 0 unless marked */
-    uint32_t scale;   /* the maximum mark, such as 20 */
+        state;         /* this and the following fields are set only if `hand_in.student` is */
+    bool awaits_tests; /* MARKING_UNMARKED until the staff send the tests again */
+    uint32_t nota_e5;  /* the mark times 100,000, before any deduction; 0 unless marked */
+    uint32_t scale;    /* the maximum mark, such as 20 */
     unsigned
         disclaimers;  /* warnings on the result (DISCLAIMER_BIT), without DISCLAIMER_NO_SANDBOX */
     uint64_t request; /* marking_request(), if the evaluation has `doc_req.key_hash`; else 0 */

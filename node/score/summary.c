@@ -415,7 +415,8 @@ static void check_unsupported(struct summary_project *self, const struct summary
 
 static void check_unmarked(struct summary_project *self, const struct doc_grading *grading)
 {
-    if (self->phase != SUMMARY_FINISHED || !self->has_nota || !grading || !grading->is_unmarked)
+    bool awaits_tests = self->standing.awaits_tests || (grading && grading->is_unmarked);
+    if (self->phase != SUMMARY_FINISHED || !self->has_nota || !awaits_tests)
         return;
     self->message = "no mark yet: the staff must send the assignment's tests again";
     self->is_ungraded = true;

@@ -553,8 +553,13 @@ static const struct doc_grading *choose_grading(const struct rerun *self, bool k
     const struct doc_grading *grading = kept_weights_init(weights, self->earlier, keeps_results);
     if (self->request->has_tests)
         weights->grading = *self->sent->grading;
-    /* Older tests become current, because no result of theirs is kept. */
-    rules_store_in_tests(rules_seed(&weights->grading), &weights->grading);
+    /* Older tests become current, because no result of theirs is kept. The oldest lack a seed. */
+    if (rules_are_tests_older(grading)) {
+        uint64_t seed = rules_seed(grading);
+        rules_store_in_tests(seed ? seed
+                                  : hash_short(&self->earlier->req->overlay) % ID_EVAL_MAX + 1,
+                             &weights->grading);
+    }
     if ((self->request->trusts_tests || (options && options->trusts_tests)) &&
         doc_has_given_tests(self->earlier->req))
         weights->grading.trusts_tests = true;

@@ -159,7 +159,9 @@ static int64_t rank_attempt(const struct ledger_attempt *attempt)
 {
     if (attempt->state == MARKING_MARKED)
         return attempt->worth_e5;
-    return is_pending(attempt) || attempt->state == MARKING_STALLED ? INT64_MAX : INT64_MIN;
+    bool waits = is_pending(attempt) || attempt->state == MARKING_STALLED ||
+                 (attempt->run && attempt->run->awaits_tests);
+    return waits ? INT64_MAX : INT64_MIN;
 }
 
 static int64_t rank_previous(const struct ledger *self, const struct ledger_attempt *attempt)

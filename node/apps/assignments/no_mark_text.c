@@ -24,6 +24,9 @@ const char *no_mark_text_of_attempt(const struct ledger_attempt *attempt)
             "fault, and the attempt keeps its time. Ask your instructor to run it again."};
     if (attempt->is_discarded)
         return "The staff discarded this attempt. It does not count, and uses up no attempt.";
+    if (attempt->run && attempt->run->awaits_tests)
+        return "No mark yet, because the staff must send the tests again after an upgrade. This is "
+               "not your fault, and the attempt keeps its time.";
     return texts[attempt->state];
 }
 

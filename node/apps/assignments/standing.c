@@ -18,8 +18,10 @@ struct doc_standing standing_of_attempt(const struct ledger_attempt *attempt, bo
         self.attempt = attempt->number;
         self.attempt_ms = attempt->files->hand_in.at_ms;
     }
-    if (attempt && attempt->run)
+    if (attempt && attempt->run) {
         self.is_provisional = attempt->run->disclaimers & DISCLAIMER_BIT(DISCLAIMER_PROVISIONAL);
+        self.awaits_tests = attempt->run->awaits_tests;
+    }
     if (attempt && attempt->run && attempt->state == MARKING_MARKED && !is_withheld) {
         self.has_nota = true;
         self.nota_e5 = attempt->mark_e5;

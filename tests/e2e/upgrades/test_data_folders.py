@@ -9,8 +9,9 @@ from typing import Any, Iterator
 
 import calculators
 import pytest
+import zips
 from course import STAFF, Course, ask, token_options
-from data_folders import FOLDER, MADE_BY, assert_kept, evaluate, format_of, read, unpack
+from data_folders import CLASSES, FOLDER, MADE_BY, assert_kept, evaluate, format_of, read, unpack
 from node import PROGRAM, Node
 
 ARCHIVES = sorted(path.name.partition(".")[0] for path in FOLDER.glob("*.tar.xz"))
@@ -98,12 +99,12 @@ def test_a_rerun_ends_and_the_earlier_evaluation_keeps_its_marks(archive: str, t
 
 
 @pytest.mark.parametrize("name", ["points", "skips"])
-def test_a_rerun_of_tests_without_control_runs_keeps_their_weights(name: str, tmp_path: Path) -> None:
-    """The tests have no seed, so today's results are read by the rules of format 2."""
-    [(path, before)] = [item for item in evaluations(unpack("format-2-classes", tmp_path)).items()
-                        if item[1]["name"] == name]
+def test_a_rerun_of_tests_without_control_runs_gives_the_marks_of_a_new_upload(name: str, tmp_path: Path) -> None:
+    stored = evaluations(unpack("format-2-classes", tmp_path))
+    [path] = [path for path, document in stored.items() if document["name"] == name]
     with start(tmp_path, is_warm=True) as node:
-        assert marks(evaluate(node, path + "/rerun", {"options": {}})) == marks(before)
+        tests = [("tests", "tests.zip", zips.of_files(CLASSES[name].tests))]
+        assert marks(evaluate(node, path + "/rerun", {})) == marks(evaluate(node, path + "/rerun", tests))
 
 
 @pytest.mark.parametrize("archive", [name for name in ARCHIVES if format_of(name) >= SAME_MARKING])

@@ -48,7 +48,12 @@ def test_a_hand_in_has_no_mark_under_marking_rules_0_until_the_tests_are_sent_ag
     attempt = course.students()["Zoé"]["counted"]
     assert (attempt["status"], attempt["received_at"]) == ("unmarked", receipt["received_at"])
     assert course.get(f"/evaluation/{attempt['evaluation']}", student="Zoé")["projects"].popitem()[1]["nota"] is None
-    assert course.get(f"/evaluation/{course.id}")["projects"].popitem()[1]["nota"] is None
+    row = course.get(f"/evaluation/{course.id}")["projects"].popitem()[1]
+    assert row["nota"] is None and "send the assignment's tests again" in row["message"]
+    assert "not your fault" in course.get("/attempts", student="Zoé")["history"][0]["message"]
+    course.change(counts="best")
+    course.hand_in("Ana", {"calc.py": calculators.GOOD})
+    assert course.wait_marked()["Ana"] is None  # The new attempt may turn out best.
     assert "get no mark yet. Send the tests again" in str(course.read()["warnings"])
     send_tests(course)
     course.wait_marked()
