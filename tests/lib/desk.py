@@ -5,7 +5,7 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
-from node import Node, environment
+from node import PROGRAM, Node, environment
 
 GOOD, HALF = "A, B = 1, 2\n", "A, B = 1, 0\n"
 FIXED = "import plot\ndef test_a(): assert plot.A == 1\ndef test_b(): assert plot.B == 2\n"
@@ -20,6 +20,7 @@ class Desk:
     def __init__(self, node: Node, folder: Path, token: str = "") -> None:
         self.env = {**environment(), "TESTMESH_TOKEN": token} if token else environment()
         self.node, self.folder, self.id = node, folder, ""
+        self.program = PROGRAM  # the client
         self.document: Any = None
         self.exit_code = 0  # of the last command
         self.write(CLASS)
@@ -30,7 +31,7 @@ class Desk:
             (self.folder / path).write_text(text)
 
     def output(self, command: str) -> str:
-        done = subprocess.run([self.node.program, *command.replace("ID", self.id).split(), "--node", self.node.address],
+        done = subprocess.run([self.program, *command.replace("ID", self.id).split(), "--node", self.node.address],
                               cwd=self.folder, env=self.env, capture_output=True, text=True, check=False)
         self.exit_code = done.returncode
         print("$ testmesh", command, "\n" + done.stdout + done.stderr)

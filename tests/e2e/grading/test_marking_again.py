@@ -11,7 +11,7 @@ import released
 import zips
 from course import STAFF, Course, token_options
 from desk import FIXED, GOOD, HALF, Desk
-from node import FULL, Node
+from node import PROGRAM, FULL, Node
 
 pytestmark = pytest.mark.ci
 
@@ -306,7 +306,9 @@ def test_any_sequence_ends_as_one_fresh_run(school: Node, tmp_path: Path, kind: 
 def test_a_time_limit_of_0_3_outlasts_several_reruns(tmp_path: Path) -> None:
     with Node(tmp_path / "node", program=released.program(released.V0_3)) as old:
         desk = Desk(old, tmp_path)
+        desk.program = old.program
         desk.type("run class --tests first --test-timeout 200s")
+        desk.program = PROGRAM
     with Node(tmp_path / "node") as desk.node:
         for folder in "fixed", "first":
             assert "test_timeout differs" not in desk.type(f"rerun ID --tests {folder}")

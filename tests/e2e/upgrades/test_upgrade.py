@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import copy
 import itertools
 import subprocess
 import threading
@@ -30,9 +31,10 @@ def load(mesh: Mesh) -> Iterator[list[str]]:
     """Uploads to each node in turn. Yields the growing list of the acknowledged ids."""
     ids: list[str] = []
     is_over = threading.Event()
+    targets = [copy.copy(node) for node in mesh.nodes]  # A restart clears the original's address.
 
     def upload() -> None:
-        for node in itertools.cycle(mesh.nodes):
+        for node in itertools.cycle(targets):
             with contextlib.suppress(OSError, HTTPException):  # the node is down
                 response = node.post_zip(UPLOAD)
                 assert response.status in (202, 503), response
