@@ -93,14 +93,14 @@ struct work_slots {
 
 struct work {
     uint64_t eval;
-    uint32_t p;        /* project */
-    uint32_t m;        /* module, or WORK_CHORE */
-    uint16_t n;        /* the number of the attempt, from 1 under each ballot */
-    uint8_t turn;      /* enum work_turn; set only on the node that runs the attempt */
-    uint8_t order;     /* enum work_order; set only on that node, too */
-    uint8_t shortfall; /* with WORK_SECOND: that of the first node; 0 if this turn is final */
-    bool follows_loss; /* an earlier attempt began and was lost; set only on that node, too */
-    uint64_t lost_on;  /* with `follows_loss`: that attempt's node */
+    uint32_t p;             /* project */
+    uint32_t m;             /* module, or WORK_CHORE */
+    uint16_t n;             /* the number of the attempt, from 1 under each ballot */
+    uint8_t turn;           /* enum work_turn; set only on the node that runs the attempt */
+    uint8_t order;          /* enum work_order; set only on that node, too */
+    uint8_t shortfall;      /* with WORK_SECOND: that of the first node; 0 if this turn is final */
+    bool follows_loss;      /* an earlier attempt began and was lost; set only on that node, too */
+    uint64_t lost_on;       /* with `follows_loss`: that attempt's node */
     struct repeats repeats; /* of the module, in all its attempts */
     struct ballot ballot;
 };
