@@ -819,13 +819,13 @@ static void test_a_failed_build_without_tools(void **state)
     (void)state;
     static const struct doc_plan with = {0}, without = {.lacks_tools = "gcc"};
     static const struct {
-        uint32_t tools_of_mesh;
         const struct doc_plan *plan;
+        uint32_t tools_of_mesh;
         enum blame blame;
-    } rows[] = {{0, NULL, BLAME_NONE},
-                {0, &without, BLAME_NONE},
-                {0, &with, BLAME_CLUSTER},
-                {SERVICE_BUILD_TOOLS, NULL, BLAME_CLUSTER}};
+    } rows[] = {{NULL, 0, BLAME_NONE},
+                {&without, 0, BLAME_NONE},
+                {&with, 0, BLAME_CLUSTER},
+                {NULL, SERVICE_BUILD_TOOLS, BLAME_CLUSTER}};
     for (size_t i = 0; i < countof(rows); i++) {
         open_world(PROJECT(""), false);
         assert_false(run_to(ORDER_ROWS));
