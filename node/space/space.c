@@ -6,7 +6,10 @@
  * deletes its choice. on_evicted() then measures again and notifies the listeners. */
 #include "node/space/space.h"
 
+#include "node/marks/criteria.h"
+#include "node/marks/review.h"
 #include "node/space/watermark.h"
+#include "proto/base/buf.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
@@ -23,6 +26,7 @@
 #define LISTENERS_MAX        2
 #define WORKER_KEEP_MS       3600000
 #define DAY_S                86400
+#define ADVICE_IDS_BYTES     1000 /* the rest of a long series is named after these are deleted */
 
 struct listener {
     space_listener_fn *fn;
@@ -35,6 +39,7 @@ struct space {
     struct watermark watermark;
     uint64_t freed_bytes; /* the space that the current eviction has freed */
     uint64_t limits_ms;   /* when the limits are checked next */
+    uint64_t advice;      /* the hash of the last advice in the log; 0 while nothing is refused */
     bool was_short;
     bool was_over; /* the files that cannot be evicted exceeded the size limit at the last check */
     struct event *timer;
@@ -72,15 +77,59 @@ static bool log_state_change(struct space *self, const struct disk_space *disk)
     if (self->watermark.is_short == self->was_short)
         return false;
     self->was_short = self->watermark.is_short;
+    self->advice = self->was_short ? self->advice : 0;
     if (self->was_short)
         log_warn("disk_short",
-                 "free=%" PRIu64 " needed=%" PRIu64
-                 " nothing more can be deleted: the node takes no "
-                 "work until there is room",
+                 "free=%" PRIu64 " needed=%" PRIu64 " the node takes no work until there is room",
                  disk->free_bytes, 2 * watermark_minimum(disk));
     else
         log_info("disk_has_room", "free=%" PRIu64, disk->free_bytes);
     return true;
+}
+
+/* ---- advice ---------------------------------------------------------------------------------- */
+
+struct series {
+    uint64_t origin;
+    struct buf *ids;
+};
+
+static bool add_to_series(void *arg, const struct store_entry *entry)
+{
+    const struct series *series = arg;
+    if (entry->origin == series->origin)
+        buf_printf(series->ids, " %" PRIu64, entry->id);
+    return series->ids->len < ADVICE_IDS_BYTES;
+}
+
+/* Tells the operator what to delete, if the node still refuses work after an eviction. Only the log
+ * names evaluations, because anybody may get a refusal. Each advice is logged once. */
+static void log_advice(struct space *self, uint64_t deficit_bytes)
+{
+    if (deficit_bytes == 0) {
+        self->advice = 0;
+        return;
+    }
+    struct store_stats stats;
+    owned_buf text = BUF_INIT;
+    store_stats(self->config.store, &stats);
+    uint64_t stored_bytes = stats.blob_bytes + stats.documents_bytes;
+    bool helps = stored_bytes >= deficit_bytes;
+    buf_puts(&text, helps ? "enlarge the disk, or delete old evaluations with `testmesh rm ID` and "
+                            "old assignments with `testmesh assignment rm ID`"
+                          : "deleting evaluations would not free enough: delete other files on "
+                            "this disk, or enlarge it");
+    if (helps && stats.largest_class) { /* Reruns share their files, so all must be deleted. */
+        buf_printf(&text, ". The largest class has %" PRIu64 " bytes; to delete it: testmesh rm",
+                   stats.largest_class_bytes);
+        store_each(self->config.store, UINT64_MAX, UINT64_MAX, add_to_series,
+                   &(struct series){.origin = stats.largest_class, .ids = &text});
+    }
+    uint64_t advice = hash_u64(text.data, text.len);
+    if (advice != self->advice)
+        log_warn("disk_advice", "missing=%" PRIu64 " stored=%" PRIu64 " %s", deficit_bytes,
+                 stored_bytes, buf_str(&text));
+    self->advice = advice;
 }
 
 /* ---- evicting -------------------------------------------------------------------------------- */
@@ -91,8 +140,10 @@ static void on_evicted(void *arg)
 {
     struct space *self = arg;
     struct disk_space disk = measure_disk(self);
-    if (self->watermark.missing_bytes > 0)
+    if (self->watermark.missing_bytes > 0) {
+        log_advice(self, watermark_deficit(&self->watermark, &disk));
         watermark_end_eviction(&self->watermark, &disk, self->freed_bytes, clock_mono_ms());
+    }
     self->watermark.is_evicting = false;
     if (self->freed_bytes > 0)
         log_info("disk_given_back", "bytes=%" PRIu64 " free=%" PRIu64, self->freed_bytes,
@@ -190,7 +241,7 @@ static void warn_if_over_limit(struct space *self)
 {
     struct store_stats stats;
     store_stats(self->config.store, &stats);
-    bool is_over = stats.needed_bytes > find_files_limit(self);
+    bool is_over = self->config.keep_bytes > 0 && stats.needed_bytes > find_files_limit(self);
     if (is_over && !self->was_over)
         log_warn("kept_over_limit",
                  "bytes=%" PRIu64 " of assignments and unfinished evaluations are kept beside "
@@ -217,7 +268,8 @@ static void on_found(void *arg, struct store_found *found, size_t count)
     for (size_t i = 0; i < idle_envs.count; i++)
         items[count + i] = &idle_envs.list[i].thing;
     struct eviction_rules rules = {.missing_bytes = self->watermark.missing_bytes,
-                                   .enough_bytes = watermark_deficit(&disk),
+                                   .enough_bytes = watermark_deficit(&self->watermark, &disk),
+                                   .worthwhile_bytes = watermark_minimum(&disk),
                                    .expires_trees = self->config.is_worker,
                                    .max_bytes = {[EVICTION_FILES] = find_files_limit(self),
                                                  [EVICTION_TREES] = self->config.trees_max_bytes}};
@@ -254,12 +306,21 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
 
 /* ---- interface ------------------------------------------------------------------------------- */
 
+/* Points by hand count only while there are criteria. */
+static bool has_marking(const struct doc *review)
+{
+    struct criteria criteria;
+    return criteria_find(&criteria, review) || review_count_marks(review) > 0;
+}
+
 struct space *space_new(const struct space_config *config)
 {
     struct space *self = mem_new(sizeof *self);
     self->config = *config;
     if (config->is_worker && config->keep_ms == 0)
         self->config.keep_ms = WORKER_KEEP_MS;
+    if (self->config.keep_ms == 0 && config->keep_bytes == 0)
+        store_keep_classes(config->store, has_marking);
     self->trees = mem_printf("%s/cache", config->data);
     /* The first expiry is delayed, because the clock of a machine that has just started may be
      * wrong. */

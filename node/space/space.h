@@ -1,6 +1,7 @@
 /* space: keeps free space on the disk of the data folder, and enforces the operator's limits on
- * size and age. Files that no unfinished evaluation needs are evicted before any request is
- * refused. If that is not enough, the node is short of space and takes no work.
+ * size and age. Files are evicted before any request is refused, except those of unfinished
+ * evaluations, of assignments and, unless the operator has set a limit, of classes. If that is not
+ * enough, the node is short of space, takes no work, and logs what the operator can delete.
  *
  * watermark.h decides when to evict, and node/store/eviction.h chooses the files. */
 #ifndef NODE_SPACE_SPACE_H

@@ -25,9 +25,15 @@ uint64_t watermark_minimum(const struct disk_space *disk)
 }
 
 /* Recovery needs twice the minimum, or the node would be short again at once. */
-uint64_t watermark_deficit(const struct disk_space *disk)
+static bool is_short(const struct watermark *self, const struct disk_space *disk)
 {
-    uint64_t enough = 2 * watermark_minimum(disk);
+    return disk->free_bytes < (self->is_short ? 2 : 1) * watermark_minimum(disk);
+}
+
+uint64_t watermark_deficit(const struct watermark *self, const struct disk_space *disk)
+{
+    uint64_t minimum = watermark_minimum(disk);
+    uint64_t enough = minimum + (is_short(self, disk) ? minimum : self->requested_at_start);
     return disk->free_bytes < enough ? enough - disk->free_bytes : 0;
 }
 
@@ -43,7 +49,7 @@ bool watermark_request(struct watermark *self, const struct disk_space *disk, ui
 uint64_t watermark_check(struct watermark *self, const struct disk_space *disk, uint64_t now_ms)
 {
     uint64_t target = watermark_target(disk) + self->requested_bytes;
-    self->is_short = self->is_short && watermark_deficit(disk) > 0;
+    self->is_short = self->is_short && is_short(self, disk);
     bool is_urgent = disk->free_bytes < watermark_minimum(disk) && !self->is_short;
     if (self->is_evicting || disk->free_bytes >= target || (now_ms < self->next_ms && !is_urgent))
         return 0;
@@ -62,8 +68,7 @@ void watermark_end_eviction(struct watermark *self, const struct disk_space *dis
     self->missing_bytes = 0;
     if (!has_new_request)
         self->requested_bytes = 0;
-    self->is_short = disk->free_bytes < watermark_minimum(disk) ||
-                     (self->is_short && watermark_deficit(disk) > 0);
+    self->is_short = is_short(self, disk);
     if (freed_bytes > 0)
         self->pause_ms = PAUSE_FIRST_MS;
     else

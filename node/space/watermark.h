@@ -19,9 +19,6 @@ struct disk_space {
 uint64_t watermark_target(const struct disk_space *disk);
 uint64_t watermark_minimum(const struct disk_space *disk);
 
-/* Returns how many more bytes must be free before a node that is short takes work again. */
-uint64_t watermark_deficit(const struct disk_space *disk);
-
 struct watermark {
     uint64_t requested_bytes;    /* the largest request that did not fit; it raises the target */
     uint64_t requested_at_start; /* `requested_bytes` when the last eviction began */
@@ -39,6 +36,10 @@ bool watermark_request(struct watermark *self, const struct disk_space *disk, ui
 /* Returns the number of bytes to evict now. Unless that is 0, call watermark_end_eviction()
  * afterwards. */
 uint64_t watermark_check(struct watermark *self, const struct disk_space *disk, uint64_t now_ms);
+
+/* During an eviction, returns how many more bytes must be free for the node to take work again, or
+ * else for the request that began the eviction. Returns 0 if nothing would be refused. */
+uint64_t watermark_deficit(const struct watermark *self, const struct disk_space *disk);
 
 /* Ends an eviction, and decides whether the node is short of space. A larger request that has
  * arrived meanwhile stays in `requested_bytes`, and the next watermark_check() serves it without a

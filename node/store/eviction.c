@@ -1,10 +1,9 @@
 /* The eviction policy: least recently used, within ranks of value (`use`).
  *
  * A first pass over the sorted items chooses those that have expired or exceed their group's limit.
- * A second pass chooses more until the missing disk space is covered. If even evicting everything
- * would not free enough, the second pass takes only items that can be rebuilt locally, so that no
- * data is lost in vain. The documents of evaluations are chosen separately, by age and total
- * size. */
+ * A second pass chooses more until the missing disk space is covered, but skips the groups whose
+ * loss would gain no real room. The documents of evaluations are chosen separately, by age and
+ * total size. */
 #include "node/store/eviction.h"
 
 #include "proto/base/mem.h"
@@ -24,13 +23,24 @@ static int compare_eviction_order(const void *a, const void *b)
     return (x > y) - (x < y); /* addresses break ties, so that the order is repeatable */
 }
 
-/* Returns the size of the items that are not chosen yet but could be. */
-static uint64_t sum_evictable_bytes(struct eviction_item *const *items, size_t count)
+/* Decides for each group whether evicting its remaining items gains real room. */
+static void judge_groups(struct eviction_item *const *items, size_t count,
+                         const struct eviction_rules *rules, bool gains_room[EVICTION_GROUPS])
 {
-    uint64_t bytes = 0;
-    for (size_t i = 0; i < count; i++)
-        bytes += items[i]->is_chosen || items[i]->use == EVICTION_NEVER ? 0 : items[i]->bytes;
-    return bytes;
+    uint64_t files = 0, others = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (items[i]->use == EVICTION_NEVER)
+            continue;
+        if (items[i]->group == EVICTION_FILES && !items[i]->is_chosen)
+            files += items[i]->bytes;
+        else
+            others += items[i]->bytes;
+    }
+    bool is_enough = files + others >= rules->enough_bytes;
+    gains_room[EVICTION_TREES] = true;
+    gains_room[EVICTION_ENVIRONMENTS] = is_enough;
+    gains_room[EVICTION_FILES] =
+        is_enough && (files >= rules->worthwhile_bytes || others < rules->enough_bytes);
 }
 
 uint64_t eviction_choose(struct eviction_item **items, size_t count,
@@ -56,10 +66,10 @@ uint64_t eviction_choose(struct eviction_item **items, size_t count,
         kept_bytes[item->group] -= item->bytes;
         evicted += item->bytes;
     }
-    bool is_in_vain = evicted + sum_evictable_bytes(items, count) < rules->enough_bytes;
+    bool gains_room[EVICTION_GROUPS];
+    judge_groups(items, count, rules, gains_room);
     for (size_t i = 0; i < count && evicted < rules->missing_bytes; i++) {
-        if (items[i]->is_chosen || items[i]->use == EVICTION_NEVER ||
-            (is_in_vain && items[i]->use != EVICTION_REBUILDABLE))
+        if (items[i]->is_chosen || items[i]->use == EVICTION_NEVER || !gains_room[items[i]->group])
             continue;
         items[i]->is_chosen = true;
         evicted += items[i]->bytes;

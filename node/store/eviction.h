@@ -14,7 +14,7 @@ enum eviction_rank {
     EVICTION_FINISHED,    /* files of finished evaluations */
     EVICTION_INSTALLED,   /* environments, which are rebuilt from the network */
     EVICTION_LATEST,      /* sources of each name's latest evaluation; environments used today */
-    EVICTION_NEVER,       /* still needed, for example by an unfinished evaluation */
+    EVICTION_NEVER,       /* needed by an unfinished evaluation, an assignment or a class */
     EVICTION_RANKS
 };
 
@@ -31,9 +31,12 @@ struct eviction_item {
 
 struct eviction_rules {
     uint64_t missing_bytes; /* the disk space to free */
-    /* If less than this can be freed in total, only rebuildable items are evicted for
-     * `missing_bytes`, since the node could not take work anyway. */
+    /* The part of it without which the node refuses work. If less can be freed in total, only
+     * rebuildable items are evicted for `missing_bytes`. */
     uint64_t enough_bytes;
+    /* Files cannot be rebuilt, so they are evicted for `missing_bytes` only if together they free
+     * at least this much, or if `enough_bytes` takes them. */
+    uint64_t worthwhile_bytes;
     /* The limit of each group, not counting files that are still needed; 0: no limit. */
     uint64_t max_bytes[EVICTION_GROUPS];
     int64_t cutoff_s;   /* files last used before this Unix time expire; 0: none do */

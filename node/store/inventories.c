@@ -140,3 +140,20 @@ bool store_find_inventory(void *store, uint64_t id, struct inventory *out)
         store_save_inventory(self, entry);
     return false;
 }
+
+void store_list_files(struct store *self, struct entry *entry, struct id_set *out)
+{
+    owned_inventory inventory = {0};
+    if (!entry->final) {
+        inventory_init(&inventory, entry->doc);
+    } else if (!read_inventory(self, entry, &inventory) &&
+               store_find_any(self, entry->shown.id, NULL)) {
+        inventory_init(&inventory, entry->doc);
+        store_save_inventory(self, entry);
+    }
+    for (size_t i = 0; i < inventory.file_count; i++)
+        id_set_add_hash(out, &inventory.files[i].hash);
+    /* Only these are known if neither the record nor the result can be read. */
+    for (size_t i = 0; i < entry->source_count; i++)
+        id_set_add(out, entry->sources[i]);
+}

@@ -19,6 +19,8 @@ void store_stats(const struct store *self, struct store_stats *out)
                                 .append = self->append,
                                 .blob_bytes = self->blob_bytes,
                                 .needed_bytes = self->needed_bytes,
+                                .largest_class = self->largest_class.origin,
+                                .largest_class_bytes = self->largest_class.bytes,
                                 .blobs_gone_bytes = self->blobs_gone_bytes};
     for (size_t i = 0; i < self->entries.count; i++)
         if (entry_is_shown(self->entries.order[i]) && !entry_is_kept(self->entries.order[i]))

@@ -202,6 +202,8 @@ struct store_stats {
     struct histogram append;   /* from store_apply() to durable */
     uint64_t blob_bytes;       /* on the disk, as of the last survey */
     uint64_t needed_bytes;     /* of these, the blobs that cannot be evicted */
+    uint64_t largest_class;    /* doc_origin() of the kept class with the most bytes; 0: none */
+    uint64_t largest_class_bytes; /* of its blobs, which other evaluations may share */
     uint64_t blobs_gone_bytes; /* given back, all in all */
     uint64_t documents_bytes;  /* of evaluations that are over, and may expire */
 };
@@ -309,6 +311,11 @@ void store_remove_tmp(struct store *self, const char *path);
  * are those that were put and that no document names yet (unnamed.h). */
 void store_pin_blob(struct store *self, const struct hash *hash);
 void store_unpin_blob(struct store *self, const struct hash *hash);
+
+/* Exempts the files of classes from eviction. A class is an evaluation outside of assignments that
+ * has an instructor's tests, or whose review (node/doc/review_id.h) `has_marking`. */
+typedef bool store_review_fn(const struct doc *review);
+void store_keep_classes(struct store *self, store_review_fn *has_marking);
 
 /* Something that takes room below the data folder. */
 struct store_found {

@@ -53,6 +53,10 @@ struct list {
     size_t count, capacity;
 };
 
+struct class_size {
+    uint64_t origin, bytes;
+};
+
 struct store {
     char *dir;
     char *tmp_dir;
@@ -87,6 +91,8 @@ struct store {
     uint64_t records, records_failed;
     struct histogram append;
     uint64_t blob_bytes, needed_bytes, blobs_gone_bytes;
+    store_review_fn *has_marking;    /* NULL: classes are evicted like other evaluations */
+    struct class_size largest_class; /* as of the last survey */
     uint64_t put_count; /* names of temporary blobs */
     store_progress_fn *progress;
     void *progress_arg;
@@ -115,6 +121,9 @@ int store_join(struct store *self, const struct delta *delta, unsigned *changed,
 
 /* survey.c: says whether a blob is about to be removed. */
 bool store_is_going(const struct store *self, const struct hash *hash);
+
+/* survey.c: says whether the entry is a finished class whose files are kept. Reads no file. */
+bool store_keeps_class(const struct store *self, struct entry *entry);
 
 /* survey.c: reads `evicted_s` from the date of DIR/EVICTED. */
 int64_t store_read_evicted(const char *dir);
@@ -208,6 +217,9 @@ void store_free_lists(struct store *self);
 void store_open_inventories(struct store *self);
 void store_save_inventory(struct store *self, struct entry *entry);
 bool store_find_inventory(void *store, uint64_t id, struct inventory *out);
+
+/* inventories.c: adds the files of a finished evaluation to `out`, even if its result is lost. */
+void store_list_files(struct store *self, struct entry *entry, struct id_set *out);
 
 /* roll.c: the first blocks. Call the last when a blob is about to be removed, or has failed a check. */
 void store_take_roll(struct store *self);

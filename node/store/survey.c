@@ -4,7 +4,8 @@
  * The disk thread lists the folders of blobs, and then measures each tree (unpacked project). Each
  * job handles one folder or tree and is then queued again, so that writes to the log do not wait
  * for the whole survey. Back on the event loop, each blob is ranked by the evaluations that refer
- * to it. */
+ * to it. The files of classes are too many for one turn of the loop, and are marked in several. */
+#include "node/doc/review_id.h"
 #include "node/store/id_set.h"
 #include "node/store/store_inner.h"
 #include "proto/base/array.h"
@@ -24,6 +25,9 @@
 /* A hard-linked file is divided among at most this many trees. So every tree has a cost, which
  * limits their number; the daily verification reads each of them in full. */
 #define SHARERS_MAX 16
+/* The files of classes that are marked in one turn of the loop. Each class costs some more. */
+#define TURN_FILES  16384
+#define CLASS_FILES 64
 
 struct survey {
     struct disk_job job;
@@ -33,7 +37,10 @@ struct survey {
     struct store_found *found;
     size_t count, capacity;
     size_t measured; /* the index in `found` of the next tree to measure; trees follow the blobs */
-    size_t blob_count;
+    size_t blob_count;      /* the blobs are sorted by hash_short() */
+    struct id_set unmarked; /* the ids of the classes that are to be marked next */
+    struct id_set marked;   /* the digests of the marked classes */
+    struct class_size largest_class;
     store_found_fn *done;
     void *arg;
 };
@@ -109,6 +116,18 @@ static uint64_t measure_tree(const char *tree)
     return bytes;
 }
 
+static int compare_short_hash(const void *name, const void *found)
+{
+    uint64_t a = *(const uint64_t *)name;
+    uint64_t b = hash_short(&((const struct store_found *)found)->hash);
+    return u64_compare(a, b);
+}
+
+static int compare_found(const void *a, const void *b)
+{
+    return compare_short_hash(&(uint64_t){hash_short(&((const struct store_found *)a)->hash)}, b);
+}
+
 static void run_survey(struct disk_job *job, struct segments *log)
 {
     (void)log;
@@ -118,6 +137,8 @@ static void run_survey(struct disk_job *job, struct segments *log)
         scan_folder(self, path, EVICTION_FILES);
     } else if (self->next == BLOB_FOLDERS) {
         self->blob_count = self->measured = self->count;
+        if (self->count > 0)
+            qsort(self->found, self->count, sizeof *self->found, compare_found);
         if (self->trees)
             scan_folder(self, self->trees, EVICTION_TREES);
     } else if (self->measured < self->count) {
@@ -127,6 +148,75 @@ static void run_survey(struct disk_job *job, struct segments *log)
         tree->thing.bytes = measure_tree(path);
     }
     self->next += self->next <= BLOB_FOLDERS;
+}
+
+/* ---- on the loop: keeping classes ------------------------------------------------------------ */
+
+void store_keep_classes(struct store *self, store_review_fn *has_marking)
+{
+    self->has_marking = has_marking;
+}
+
+bool store_keeps_class(const struct store *self, struct entry *entry)
+{
+    if (!self->has_marking || !entry_is_shown(entry) || (entry->doc && !doc_is_final(entry->doc)))
+        return false;
+    entry_derive(entry);
+    if (entry->is_gone || entry->shown.is_search || entry_is_kept(entry))
+        return false;
+    if (entry->shown.verdict == SUITE_NO_VERDICT) /* it has an instructor's tests */
+        return true;
+    const struct entry *review = entries_find(&self->entries, review_id(entry->shown.origin));
+    return review && entry_has_facts(review) && self->has_marking(review->doc);
+}
+
+/* Ranks the blobs of a class as EVICTION_NEVER. Returns the number of its files. */
+static size_t mark_class(struct survey *self, struct entry *entry)
+{
+    owned_id_set files = {0};
+    struct class_size size = {.origin = entry->shown.origin};
+    store_list_files(self->store, entry, &files);
+    id_set_sort(&files);
+    for (size_t i = 0; i < files.count; i++) {
+        size_t at = array_lower_bound(&files.ids[i], self->found, self->blob_count,
+                                      sizeof *self->found, compare_short_hash);
+        /* One content may be stored with several extensions. */
+        for (; at < self->blob_count && hash_short(&self->found[at].hash) == files.ids[i]; at++) {
+            self->found[at].thing.use = EVICTION_NEVER;
+            size.bytes += self->found[at].thing.bytes;
+        }
+    }
+    if (size.bytes > self->largest_class.bytes)
+        self->largest_class = size;
+    id_set_add(&self->marked, entry->shown.digest);
+    return files.count;
+}
+
+static void list_unmarked_classes(struct survey *self)
+{
+    const struct store *store = self->store;
+    id_set_sort(&self->marked);
+    for (size_t i = 0; i < store->entries.count; i++) {
+        struct entry *entry = store->entries.order[i];
+        if (store_keeps_class(store, entry) && !id_set_has(&self->marked, entry->shown.digest))
+            id_set_add(&self->unmarked, entry->shown.id);
+    }
+}
+
+/* Marks some classes. Returns true if all are marked, which holds only in this turn of the loop:
+ * later, another class may end, or get its first points. */
+static bool mark_classes(struct survey *self)
+{
+    bool has_all = self->unmarked.count == 0;
+    if (has_all)
+        list_unmarked_classes(self);
+    for (size_t files = 0; self->unmarked.count > 0 && files < TURN_FILES; files += CLASS_FILES) {
+        uint64_t id = self->unmarked.ids[--self->unmarked.count];
+        struct entry *entry = entries_find(&self->store->entries, id);
+        if (entry && store_keeps_class(self->store, entry))
+            files += mark_class(self, entry);
+    }
+    return has_all && self->unmarked.count == 0;
 }
 
 /* ---- on the loop: ranking the blobs ---------------------------------------------------------- */
@@ -171,30 +261,14 @@ static void find_latest(const struct store *store, struct id_set *out)
     id_set_sort(out);
 }
 
-static int compare_short_hash(const void *name, const void *found)
-{
-    uint64_t a = *(const uint64_t *)name;
-    uint64_t b = hash_short(&((const struct store_found *)found)->hash);
-    return u64_compare(a, b);
-}
-
-static int compare_found(const void *a, const void *b)
-{
-    return compare_short_hash(&(uint64_t){hash_short(&((const struct store_found *)a)->hash)}, b);
-}
-
 /* A base (the archive that patches apply to) counts as used whenever one of its patches is, so that
  * it is not evicted before them. */
 static void update_base_times(const struct store *store, struct store_found *blobs, size_t count)
 {
-    bool is_sorted = false;
     for (size_t i = 0; count > 0 && i < store->entries.count; i++) {
         const struct entry *entry = store->entries.order[i];
         if (!entry->base)
             continue;
-        if (!is_sorted)
-            qsort(blobs, count, sizeof *blobs, compare_found);
-        is_sorted = true;
         struct store_found *base =
             bsearch(&entry->base, blobs, count, sizeof *blobs, compare_short_hash);
         struct store_found *patch =
@@ -214,6 +288,7 @@ static void rank_blobs(struct survey *self)
     update_base_times(store, self->found, self->blob_count);
     unnamed_expire(&store->unnamed, time(NULL));
     store->blob_bytes = store->needed_bytes = 0;
+    store->largest_class = self->largest_class;
     for (size_t i = 0; i < self->blob_count; i++) {
         struct store_found *found = &self->found[i];
         uint64_t name = hash_short(&found->hash);
@@ -222,7 +297,7 @@ static void rank_blobs(struct survey *self)
         store->blob_bytes += found->thing.bytes;
         if (is_secret || id_set_has(&needed, name) || unnamed_has(&store->unnamed, &found->hash))
             found->thing.use = EVICTION_NEVER;
-        else
+        else if (found->thing.use != EVICTION_NEVER) /* from mark_class() */
             found->thing.use = id_set_has(&latest, name) ? EVICTION_LATEST : EVICTION_FINISHED;
         store->needed_bytes += found->thing.use == EVICTION_NEVER ? found->thing.bytes : 0;
     }
@@ -231,12 +306,14 @@ static void rank_blobs(struct survey *self)
 static void done_survey(struct disk_job *job)
 {
     struct survey *self = (struct survey *)job;
-    if (self->next <= BLOB_FOLDERS || self->measured < self->count) {
+    if (self->next <= BLOB_FOLDERS || self->measured < self->count || !mark_classes(self)) {
         disk_submit(self->store->disk, job);
         return;
     }
     rank_blobs(self);
     self->done(self->arg, self->found, self->count);
+    id_set_fini(&self->unmarked);
+    id_set_fini(&self->marked);
     free(self->found);
     free(self->trees);
     free(self);

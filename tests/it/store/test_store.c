@@ -1,4 +1,5 @@
 #include "node/doc/docs.h"
+#include "node/doc/review_id.h"
 #include "node/store/id_set.h"
 #include "node/store/store_docs.h"
 #include "node/store/store_sweep.h"
@@ -347,6 +348,52 @@ static void a_survey_tells_what_blobs_are_good_for(void **unused)
     assert_true(store_has_blob(store, &young, "txt"));
 }
 
+static bool has_points(const struct doc *review) { return doc_fact(review, "points") != NULL; }
+
+/* Stores a finished evaluation, and returns the output of its first module. */
+static struct hash finish_with_output(uint64_t id, bool has_tests, uint64_t rerun_of)
+{
+    struct statement statement;
+    owned_mem char *text = mem_printf("output %d", (int)id);
+    struct hash output = put(text);
+    (void)say(&statement, id, 0);
+    statement.req.overlay = (struct hash){{has_tests}};
+    statement.req.rerun_of = rerun_of;
+    store_apply(store, &statement.delta, NULL, NULL);
+    store_apply(store, say(&statement, id, 1), NULL, NULL);
+    (void)say(&statement, id, WORLD_STEPS - 1);
+    statement.vec[0].out = output;
+    store_apply(store, &statement.delta, NULL, NULL);
+    store_flush(store);
+    return output;
+}
+
+static void the_files_of_classes_are_kept(void **unused)
+{
+    (void)unused;
+    opened();
+    struct hash of_class = finish_with_output(1, true, 0), of_first = finish_with_output(2, false, 0);
+    struct hash of_rerun = finish_with_output(3, false, 2), other = finish_with_output(4, false, 0);
+    for (uint64_t id = 5; id < 300; id++) /* more than one turn of the loop marks */
+        finish_with_output(id, true, 0);
+    reopened();
+    owned_mem char *inventories = mem_printf("%s/evals/inventories.bin", dir);
+    assert_int_equal(unlink(inventories), 0); /* as in the folder of an earlier release */
+    reopened();
+    assert_int_equal(use_of(&of_class, NULL), EVICTION_FINISHED);
+    store_keep_classes(store, has_points);
+    assert_int_equal(use_of(&of_class, NULL), EVICTION_NEVER);
+    assert_int_equal(use_of(&of_first, NULL), EVICTION_FINISHED);
+    const struct doc_fact fact = {.key = "points", .rev = 1, .value = "1"};
+    store_apply(store, &(struct delta){.id = review_id(2), .facts = &fact, .fact_count = 1}, NULL,
+                NULL);
+    store_flush(store);
+    assert_int_equal(use_of(&of_class, NULL), EVICTION_NEVER);
+    assert_int_equal(use_of(&of_first, NULL), EVICTION_NEVER);
+    assert_int_equal(use_of(&of_rerun, NULL), EVICTION_NEVER);
+    assert_int_equal(use_of(&other, NULL), EVICTION_FINISHED);
+}
+
 static void expect_recent(void *unused, struct store_found *found, size_t count)
 {
     (void)unused;
@@ -587,6 +634,7 @@ int main(void)
         STORY(blobs_are_put_adopted_and_read),
         STORY(small_blobs_are_in_the_log_until_it_is_compacted),
         STORY(a_survey_tells_what_blobs_are_good_for),
+        STORY(the_files_of_classes_are_kept),
         STORY(the_latest_eviction_is_remembered),
         STORY(a_survey_measures_trees),
         STORY(a_replaced_base_that_arrives_late_is_deleted),

@@ -115,6 +115,26 @@ static void who_asks_during_a_collection_gets_another(void **unused)
     assert_int_equal(room.requested_bytes, 0);
 }
 
+static uint64_t deficit_at(const struct watermark *room, uint64_t free_mb)
+{
+    struct disk_space disk = disk_of(free_mb);
+    return watermark_deficit(room, &disk);
+}
+
+static void the_deficit_is_the_space_that_refused_work_needs(void **unused)
+{
+    (void)unused;
+    struct watermark room = {0};
+    struct disk_space disk = disk_of(15);
+    assert_int_equal(deficit_at(&room, 15), 0);
+    assert_int_equal(deficit_at(&room, 9), 11 * MB);
+    assert_int_equal(deficit_at(&(struct watermark){.is_short = true}, 15), 5 * MB);
+    assert_false(watermark_request(&room, &disk, 100 * MB));
+    assert_true(look(&room, 15, 1) > 0);
+    assert_int_equal(deficit_at(&room, 15), 95 * MB);
+    assert_int_equal(deficit_at(&room, 9), 11 * MB); /* a huge request does not prevent recovery */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -124,6 +144,7 @@ int main(void)
         cmocka_unit_test(a_full_disk_is_told_and_so_is_its_end),
         cmocka_unit_test(an_upload_says_how_much_it_needs),
         cmocka_unit_test(who_asks_during_a_collection_gets_another),
+        cmocka_unit_test(the_deficit_is_the_space_that_refused_work_needs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

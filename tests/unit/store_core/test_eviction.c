@@ -63,6 +63,30 @@ static void nothing_of_value_goes_in_vain(void **unused)
     assert_int_equal(choose(things, 3, rules), 2 * MB);
 }
 
+static void files_are_evicted_only_for_real_room(void **unused)
+{
+    (void)unused;
+    struct eviction_item things[] = {
+        {.group = EVICTION_TREES, .use = EVICTION_REBUILDABLE, .bytes = 8 * MB},
+        {.group = EVICTION_FILES, .use = EVICTION_FINISHED, .bytes = MB},
+        {.group = EVICTION_FILES, .use = EVICTION_LATEST, .bytes = 2 * MB},
+        {.group = EVICTION_ENVIRONMENTS, .use = EVICTION_INSTALLED, .bytes = 16 * MB},
+        {.group = EVICTION_FILES, .use = EVICTION_NEVER, .bytes = 32 * MB}};
+    static const struct {
+        uint64_t worthwhile_mb, enough_mb, evicted_mb;
+    } cases[] = {{3, 0, 27},  /* the files count together */
+                 {4, 0, 24},  /* but other items do not count for them */
+                 {4, 24, 24}, /* the node can work without their space */
+                 {4, 25, 27}, /* it cannot */
+                 {3, 28, 8}}; /* it cannot work even with their space */
+    for (size_t i = 0; i < countof(cases); i++) {
+        const struct eviction_rules rules = {.missing_bytes = 50 * MB,
+                                             .enough_bytes = cases[i].enough_mb * MB,
+                                             .worthwhile_bytes = cases[i].worthwhile_mb * MB};
+        assert_int_equal(choose(things, countof(things), rules), cases[i].evicted_mb * MB);
+    }
+}
+
 static void each_group_has_its_limit(void **unused)
 {
     (void)unused;
@@ -197,6 +221,7 @@ int main(void)
         cmocka_unit_test(nothing_goes_without_a_reason),
         cmocka_unit_test(what_is_useful_goes_last_and_what_is_needed_never),
         cmocka_unit_test(nothing_of_value_goes_in_vain),
+        cmocka_unit_test(files_are_evicted_only_for_real_room),
         cmocka_unit_test(each_group_has_its_limit),
         cmocka_unit_test(needed_files_do_not_use_up_the_limit),
         cmocka_unit_test(old_files_go_however_useful),
