@@ -570,12 +570,9 @@ int node_assemble(struct node *self, struct err *err)
         open_host(self, err))
         return err->code;
     owned_mem char *operator_file = mem_printf("%s/operator.token", self->options.data);
-    self->auth = auth_new(self->options.token_file, operator_file, err);
-    if (!self->auth)
-        return err->code;
-    if (self->options.key_file)
-        auth_sign_with(self->auth, host_secrets(self->host).keys);
-    if (open_space(self, err))
+    const struct keys *mesh_keys = self->options.key_file ? host_secrets(self->host).keys : NULL;
+    self->auth = auth_new(self->options.token_file, operator_file, mesh_keys, err);
+    if (!self->auth || open_space(self, err))
         return err->code;
     open_parcels(self);
     self->pool = pool_start(

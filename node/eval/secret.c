@@ -72,7 +72,8 @@ void secret_seal(const struct secret_place *place, const struct hash *body,
     sodium_free(plain);
 }
 
-/* With each key of the ring. Returns owned (sodium_free), NULL when none of them opens it. */
+/* Tries each key of the ring, and the key of a node that had no key file yet. Returns owned
+ * (sodium_free), NULL when none of them opens it. */
 static uint8_t *decrypt(const struct secret_place *place, const struct hash *body,
                         const struct buf *sealed, size_t len)
 {
@@ -81,14 +82,18 @@ static uint8_t *decrypt(const struct secret_place *place, const struct hash *bod
     uint8_t aad[AAD_LEN];
     uint8_t *plain = guarded(len);
     bool is_open = false;
+    struct keys keys = *place->keys, keyless;
+    keys_from_name(place->cluster, &keyless);
+    keys_append(&keys, &keyless.key[0]);
     frame(place, body, aad);
-    for (size_t i = 0; i < place->keys->count && !is_open; i++) {
-        derive(&place->keys->key[i], key);
+    for (size_t i = 0; i < keys.count && !is_open; i++) {
+        derive(&keys.key[i], key);
         is_open = crypto_aead_xchacha20poly1305_ietf_decrypt(plain, NULL, NULL, head + HEAD_LEN,
                                                              len + TAG_LEN, aad, AAD_LEN,
                                                              head + MAGIC_LEN, key) == 0;
     }
     sodium_memzero(key, sizeof key);
+    keys_wipe(&keys);
     if (is_open)
         return plain;
     sodium_free(plain);

@@ -35,8 +35,7 @@ struct auth {
     struct tokens users;
     struct tokens operators;
     struct accounts *accounts;
-    struct keys local_keys;  /* derived from the operator's token */
-    const struct keys *keys; /* sign tickets: the mesh's keys, or `local_keys` */
+    struct keys keys; /* the mesh's keys, if any, and then one from the operator's token */
 };
 
 static const struct token *find_hash(const struct tokens *self, const struct hash *hash)
@@ -98,7 +97,8 @@ static int make_operator_token(const char *path, struct err *err)
     return file_replace(path, text, sizeof text - 1, 0600, err);
 }
 
-struct auth *auth_new(const char *token_file, const char *operator_file, struct err *err)
+struct auth *auth_new(const char *token_file, const char *operator_file,
+                      const struct keys *mesh_keys, struct err *err)
 {
     struct auth *self = mem_new(sizeof *self);
     if ((token_file && tokens_read(token_file, add_token, &self->users, err)) ||
@@ -110,9 +110,12 @@ struct auth *auth_new(const char *token_file, const char *operator_file, struct 
     for (size_t i = 0; i < self->operators.count; i++)
         memcpy(self->operators.list[i].viewer.name, "operator", sizeof "operator");
     self->accounts = accounts_new();
-    self->local_keys.count = 1;
-    memcpy(self->local_keys.key[0].bytes, self->operators.list[0].hash.bytes, KEYS_BYTES);
-    self->keys = &self->local_keys;
+    struct key local = {0};
+    memcpy(local.bytes, self->operators.list[0].hash.bytes, KEYS_BYTES);
+    if (mesh_keys)
+        self->keys = *mesh_keys;
+    keys_append(&self->keys, &local);
+    sodium_memzero(&local, sizeof local);
     return self;
 }
 
@@ -122,9 +125,7 @@ uint64_t auth_sum_tokens(const struct auth *self) { return self->users.sum; }
 
 struct accounts *auth_accounts(const struct auth *self) { return self->accounts; }
 
-void auth_sign_with(struct auth *self, const struct keys *cluster) { self->keys = cluster; }
-
-const struct keys *auth_keys(const struct auth *self) { return self->keys; }
+const struct keys *auth_keys(const struct auth *self) { return &self->keys; }
 
 void auth_free(struct auth *self)
 {
@@ -133,7 +134,7 @@ void auth_free(struct auth *self)
     free(self->users.list);
     free(self->operators.list);
     accounts_free(self->accounts);
-    keys_wipe(&self->local_keys);
+    keys_wipe(&self->keys);
     free(self);
 }
 
@@ -176,7 +177,7 @@ static const char *find_credential(const struct http_exchange *x, char cookie[SE
 static enum accounts_verdict verify_ticket(const struct auth *self, const char *token,
                                            const struct accounts_row **row)
 {
-    return accounts_verify_ticket(self->accounts, self->keys, token, clock_wall_ms() / 1000, row);
+    return accounts_verify_ticket(self->accounts, &self->keys, token, clock_wall_ms() / 1000, row);
 }
 
 const struct accounts_row *auth_account(const struct auth *self, const struct http_exchange *x)

@@ -18,10 +18,12 @@
 struct auth;
 
 /* Reads the users' tokens (proto/base/token_line.h has the format). NULL: no file. Reads
- * the operator's token from `operator_file`, which is made (0600) where it is absent. Returns
- * owned. Errors: those of tokens_read(); ERR_INVALID for a token shorter than 16 characters, an
- * invalid line, and a token that is listed twice with different fields. */
-struct auth *auth_new(const char *token_file, const char *operator_file, struct err *err);
+ * the operator's token from `operator_file`, which is made (0600) where it is absent. Copies
+ * `mesh_keys`, which is NULL without a key file. Returns owned. Errors: those of tokens_read();
+ * ERR_INVALID for a token shorter than 16 characters, an invalid line, and a token that is listed
+ * twice with different fields. */
+struct auth *auth_new(const char *token_file, const char *operator_file,
+                      const struct keys *mesh_keys, struct err *err);
 void auth_free(struct auth *self);
 
 /* Identifies the sender by the Authorization header, or else by the cookie. */
@@ -41,9 +43,8 @@ uint64_t auth_sum_tokens(const struct auth *self);
 /* Returns the index of accounts against which tickets are checked. `self` owns it. */
 struct accounts *auth_accounts(const struct auth *self);
 
-/* Signs tickets with the cluster's keys (borrowed). Without this call, the key is derived from the
- * operator's token, and tickets are valid only at this node. */
-void auth_sign_with(struct auth *self, const struct keys *cluster);
+/* Returns the borrowed keys of tickets and links. The last is derived from the operator's token,
+ * and is valid only at this node. It signs only while there is no mesh key. */
 const struct keys *auth_keys(const struct auth *self);
 
 /* Returns the sender's account, borrowed until accounts_learn(), or NULL without a valid ticket. */

@@ -2,6 +2,7 @@
 
 #include "proto/base/tokens.h"
 
+#include <assert.h>
 #include <sodium.h>
 #include <stdbool.h>
 #include <string.h>
@@ -66,6 +67,12 @@ void keys_from_name(const char *cluster, struct keys *out)
                        purpose, sizeof purpose);
     out->key[0].kid = kid_of(out->key[0].bytes);
     out->count = 1;
+}
+
+void keys_append(struct keys *self, const struct key *key)
+{
+    assert(self->count <= KEYS_MAX);
+    self->key[self->count++] = *key;
 }
 
 const struct key *keys_find(const struct keys *self, uint8_t kid)

@@ -18,8 +18,8 @@ struct key {
 };
 
 struct keys {
-    struct key key[KEYS_MAX];
-    size_t count; /* 1 … KEYS_MAX once made */
+    struct key key[KEYS_MAX + 1]; /* the last is for keys_append() */
+    size_t count;                 /* 1 … KEYS_MAX once made */
 };
 
 /* Reads a key file: a key a line as 64 hex digits, as proto/base/tokens.h reads lines. Wipes `out`
@@ -30,6 +30,10 @@ int keys_parse(const char *text, size_t len, struct keys *out, struct err *err) 
 /* Makes the one key that follows from the cluster's name: everybody can. It keeps clusters apart
  * and is for nodes that listen on the loopback alone. */
 void keys_from_name(const char *cluster, struct keys *out);
+
+/* Appends the key that a node used before it had a key file, so that its signatures and stored
+ * secrets stay valid. Call it once, on a copy: the result is not for the wire. */
+void keys_append(struct keys *self, const struct key *key);
 
 /* Returns the key of that kid, or NULL. */
 const struct key *keys_find(const struct keys *self, uint8_t kid);

@@ -72,6 +72,21 @@ static void a_ring_opens_what_any_of_its_keys_sealed(void **unused)
     assert_false(opens(&after, &body, &with_old));
 }
 
+static void a_first_key_file_keeps_it_readable(void **unused)
+{
+    (void)unused;
+    struct keys keyless, full = both;
+    keys_from_name("testmesh", &keyless);
+    full.key[full.count++] = old_ring.key[0];
+    struct secret_place before = at(&keyless), after = at(&full);
+    owned_buf without_key = BUF_INIT;
+    owned_buf with_key = BUF_INIT;
+    secret_seal(&before, &body, &given, &without_key);
+    secret_seal(&after, &body, &given, &with_key);
+    assert_true(opens(&after, &body, &without_key));
+    assert_false(opens(&before, &body, &with_key));
+}
+
 static void it_is_of_one_request_and_one_cluster(void **unused)
 {
     (void)unused;
@@ -151,6 +166,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_that_was_sealed_opens),
         cmocka_unit_test(a_ring_opens_what_any_of_its_keys_sealed),
+        cmocka_unit_test(a_first_key_file_keeps_it_readable),
         cmocka_unit_test(it_is_of_one_request_and_one_cluster),
         cmocka_unit_test(no_bit_can_be_changed_and_none_left_out),
         cmocka_unit_test(variables_are_sealed_with_a_token_or_without),
