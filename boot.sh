@@ -1022,8 +1022,8 @@ print_help() {
 HTTP_PORT               port of nginx, for clients (8080; with docker 80)
 TESTMESH_PORT           port of the first node (5001); the others use the next ones
 TESTMESH_NODES          number of nodes (4, or the number after the last add)
-TESTMESH_ADDRESS        address of the nodes (127.0.0.1). For one that other machines reach, also set
-                        TESTMESH_OPEN=1 or TESTMESH_TOKEN_FILE
+TESTMESH_ADDRESS        address of the nodes (127.0.0.1). For one that other machines reach, or with
+                        TESTMESH_HOST, also set TESTMESH_OPEN=1 or TESTMESH_TOKEN_FILE
 TESTMESH_CLUSTER_KEY    key for join and docker, instead of --key
 HOST_REAL_IP            address of this machine for nodes on other machines, with docker
                         (detected with --open or --token-file)

@@ -7,7 +7,9 @@
 #include "cli/follow.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
+#include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "proto/base/rand.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -184,9 +186,21 @@ static int await_mesh(struct child_nodes *self, struct err *err)
     return 0;
 }
 
+/* Nodes with tokens need a key to form a mesh. The children get it from the environment, so that
+ * the user's own key takes precedence. */
+static int make_key(const struct child_nodes *self, struct err *err)
+{
+    struct hash key;
+    char hex[HASH_HEX];
+    owned_mem char *path = mem_printf("%s/mesh.key", self->folder);
+    rand_system(&key, sizeof key);
+    setenv("TESTMESH_KEY_FILE", path, 0);
+    return file_replace_unsynced(path, hash_hex(&key, hex), HASH_HEX - 1, 0600, err);
+}
+
 int child_nodes_start(struct child_nodes *self, const struct opt_list *extra_args, struct err *err)
 {
-    int rc = 0;
+    int rc = self->wanted > 1 ? make_key(self, err) : 0;
     while (rc == 0 && self->count < self->wanted) { /* each node joins the earlier ones */
         rc = start_node(self, extra_args, err);
         if (rc == 0)

@@ -52,12 +52,16 @@ static int check_isolation(struct node *self, struct err *err)
     return err_set(err, ERR_UNAVAILABLE, "the sandbox cannot be created: %s", self->jail.problem);
 }
 
-/* Returns an address at which strangers would be served without the operator's consent, or NULL. */
+/* Returns a name or address at which strangers would be served without the operator's consent, or
+ * NULL. A name counts also on loopback, where it stands for a reverse proxy. */
 static const char *find_exposed(const struct node_options *options)
 {
+    if (options->open || options->token_file)
+        return NULL;
+    if (options->host.count > 0)
+        return options->host.items[0];
     for (size_t i = 0; i < options->listen.count; i++)
-        if (!address_is_loopback(options->listen.items[i]) && !options->open &&
-            !options->token_file)
+        if (!address_is_loopback(options->listen.items[i]))
             return options->listen.items[i];
     return NULL;
 }
@@ -67,9 +71,12 @@ static int check_exposure(const struct node *self, struct err *err)
     const char *exposed = find_exposed(&self->options);
     if (exposed && !self->options.worker)
         return err_set(err, ERR_INVALID,
-                       "--listen %s is reachable from other machines: set --token-file PATH, "
-                       "or --open to serve everybody",
-                       exposed);
+                       "%s %s makes this node reachable from other machines: set --token-file "
+                       "PATH, or --open to serve everybody",
+                       self->options.host.count > 0 ? "--host" : "--listen", exposed);
+    if (node_options_forbid_peers(&self->options) && self->options.join.count > 0)
+        return err_set(err, ERR_INVALID,
+                       "--join: a node with tokens needs a mesh key to join. " HOST_KEY_ADVICE);
     const char *tokens = self->options.token_file;
     if (tokens && access(tokens, F_OK) != 0 && errno == ENOENT)
         return err_set(err, ERR_NOT_FOUND,
@@ -142,6 +149,28 @@ static int open_store(struct node *self, struct err *err)
                                                      .ops = ops},
                              err);
     return self->store ? 0 : err->code;
+}
+
+/* A member that went on alone would split its mesh, so the operator must decide. */
+static int check_former_peers(const struct node *self, struct err *err)
+{
+    if (!node_options_forbid_peers(&self->options))
+        return 0;
+    owned_buf peers = BUF_INIT;
+    struct member_list list = {0};
+    store_read_peers(self->store, &peers);
+    member_list_read(&list, buf_str(&peers), clock_mono_ms(), clock_wall_ms());
+    /* The first releases stored only addresses, which the list skips. */
+    bool is_member = list.count > 0 ? member_list_lowest(&list) != WIRE_RETIRED : peers.len > 0;
+    member_list_fini(&list);
+    if (!is_member)
+        return 0;
+    return err_set(err, ERR_INVALID,
+                   "this node was in a mesh, but a node with tokens needs a mesh key to have "
+                   "peers.\n" HOST_KEY_ADVICE "\n"
+                   "To run it alone, without the data that only its peers have, delete "
+                   "%.200s/peers.txt",
+                   self->options.data);
 }
 
 /* Its warm server has the folder that goes; a later build of that key is another folder. */
@@ -337,6 +366,7 @@ static int open_host(struct node *self, struct err *err)
                               .cluster = options->cluster,
                               .name = self->name,
                               .key_file = options->key_file,
+                              .forbids_peers = node_options_forbid_peers(options),
                               .join = join.out,
                               .join_count = options->join.count,
                               .slots = options->no_tests ? 0 : self->slots.pace.least,
@@ -565,9 +595,9 @@ int node_assemble(struct node *self, struct err *err)
         return err->code;
     self->runtime_dir = mem_printf("%s/runtime", self->options.data);
     if (check_exposure(self, err) || read_proxies(self, err) || git_policy_check(&self->options, err) ||
-        open_store(self, err) || jail_write_runtime(self->runtime_dir, err) ||
-        check_isolation(self, err) || open_envs(self, err) || open_engine(self, err) ||
-        open_host(self, err))
+        open_store(self, err) || check_former_peers(self, err) ||
+        jail_write_runtime(self->runtime_dir, err) || check_isolation(self, err) ||
+        open_envs(self, err) || open_engine(self, err) || open_host(self, err))
         return err->code;
     owned_mem char *operator_file = mem_printf("%s/operator.token", self->options.data);
     const struct keys *mesh_keys = self->options.key_file ? host_secrets(self->host).keys : NULL;

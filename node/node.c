@@ -273,6 +273,8 @@ static void print_banner(const struct node *self)
            self->is_sandboxed ? self->jail.text : "none: tests run without a sandbox");
     if (!self->is_sandboxed)
         unsandboxed_print(&self->unsandboxed);
+    if (node_options_forbid_peers(&self->options))
+        printf("  peers      none: a node with tokens needs --key-file to have peers or workers\n");
     if (warning)
         printf("  note       %s\n", warning);
     if (self->options.worker)

@@ -26,7 +26,8 @@ static const struct opt_row rows[] = {
     {ROW("advertise", "ADVERTISE", OPT_STRING, advertise), .metavar = "HOST:PORT",
      .help = "Address at which others reach this node, if it differs from --listen"},
     {ROW("host", "HOST", OPT_LIST, host), .metavar = "NAME",
-     .help = "Host name accepted in requests, in addition to addresses and localhost"},
+     .help = "Host name accepted in requests, in addition to addresses and localhost; needs "
+             "--token-file or --open"},
     {ROW("origin", "ORIGIN", OPT_LIST, origin), .metavar = "URL",
      .help = "Origin whose web pages may read results, such as https://grades.example"},
     {ROW("write-origin", "WRITE_ORIGIN", OPT_LIST, write_origin), .metavar = "URL",
@@ -50,8 +51,8 @@ static const struct opt_row rows[] = {
      .help =
          "Separate address for the traffic between nodes; by default it shares the first --listen"},
     {ROW("key-file", "KEY_FILE", OPT_STRING, key_file), .metavar = "PATH",
-     .help = "File with the mesh keys, one per line; without it, a node only joins nodes "
-             "on the same machine"},
+     .help = "File with the mesh keys, one per line; without it, a node with tokens has no peers, "
+             "and an open node only those on its machine"},
     {ROW("cluster", "CLUSTER", OPT_STRING, cluster), .fallback = "testmesh", .metavar = "NAME",
      .help = "Name of the mesh; nodes join only nodes with the same name"},
     {ROW("name", "NAME", OPT_STRING, name), .metavar = "TEXT",

@@ -112,4 +112,10 @@ int node_options_load(struct node_options *self, int argc, char *const *argv, bo
 
 void node_options_fini(struct node_options *self);
 
+/* Without a key, every user of the machine could join, and a peer needs no token to read. */
+static inline bool node_options_forbid_peers(const struct node_options *self)
+{
+    return self->token_file && !self->key_file;
+}
+
 #endif

@@ -46,8 +46,8 @@ static const struct {
     {{"links_mismatched", NULL, NULL},
      "belong to another node, another mesh or another version of the protocol"},
     {{"datagrams_foreign", "links_foreign", NULL},
-     "come from other machines: without a key (--key-file), a node joins only nodes on its own "
-     "machine"},
+     "need a --key-file on this node: without one, it has no peers if it has tokens, and otherwise "
+     "only peers on its own machine"},
 };
 
 static const char *name_of(const json_t *node)

@@ -60,6 +60,9 @@ void operator_join(struct http_exchange *x, void *arg)
     const char *address = json ? json_in_str(json, "address", NULL) : NULL;
     if (!address || !*address)
         err_refuse(&err, ERR_INVALID, "bad-join", "send {\"address\": \"HOST:PORT\"}");
+    else if (host_forbids_peers(self->config.host))
+        err_set(&err, ERR_CONFLICT,
+                "a node with tokens needs a mesh key to join. " HOST_KEY_ADVICE);
     else if (host_join(self->config.host, address, &err))
         err_refuse(&err, ERR_INVALID, "bad-join", "\"%.80s\" is not an address", address);
     if (err.code != ERR_NONE)

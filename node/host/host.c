@@ -307,6 +307,7 @@ static int open_net(struct host *self, struct err *err)
                                              .name = self->config.name,
                                              .version = WIRE_VERSION,
                                              .key_file = self->config.key_file,
+                                             .forbids_peers = self->config.forbids_peers,
                                              .events = &net_events,
                                              .arg = self},
                         err);
@@ -491,6 +492,8 @@ const struct swim *host_members(const struct host *self) { return mesh_members(s
 bool host_is_sick(const struct host *self) { return executor_is_sick(self->executor); }
 
 bool host_has_key(const struct host *self) { return self->config.key_file != NULL; }
+
+bool host_forbids_peers(const struct host *self) { return self->config.forbids_peers; }
 
 bool host_is_cut(const struct host *self, uint64_t peer) { return mesh_is_cut(self->mesh, peer); }
 

@@ -14,6 +14,11 @@
 #include "node/store/store.h"
 #include "runner/child/capture.h"
 
+/* The end of each message that asks for a mesh key. */
+#define HOST_KEY_ADVICE                                                                            \
+    "Give all nodes the same --key-file. To create one: "                                          \
+    "(umask 077 && openssl rand -hex 32 >mesh.key)"
+
 struct host;
 
 struct host_config {
@@ -27,6 +32,7 @@ struct host_config {
     const char *cluster;
     const char *name;     /* of this node, for people */
     const char *key_file; /* NULL: loopback only */
+    bool forbids_peers;   /* as in net_config */
     const char *const *join;
     size_t join_count;
     unsigned slots;
@@ -247,6 +253,7 @@ struct clones_stats host_clones_stats(const struct host *self);
 const struct swim *host_members(const struct host *self);
 bool host_is_cut(const struct host *self, uint64_t peer); /* mesh_is_cut() */
 bool host_has_key(const struct host *self);
+bool host_forbids_peers(const struct host *self);
 
 /* Says whether this node has had all documents of its peers since its start, or needs none. It then
  * stays true. A node that serves as CATCH_UP_STALE has not caught up. */

@@ -23,9 +23,9 @@ static const struct {
      "other_node",
      "another node, another mesh or another version of the protocol answers at an address"},
     {{offsetof(struct net_stats, datagrams_foreign), offsetof(struct net_stats, links_foreign), 0},
-     "other_machine",
-     "a sender is on another machine: without --key-file, a node joins only nodes on its own "
-     "machine"},
+     "no_key",
+     "this node has no --key-file: it then has no peers if it has tokens, and otherwise only peers "
+     "on its own machine"},
 };
 
 static uint64_t count_of(const struct net_stats *stats, size_t reason)

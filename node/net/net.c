@@ -282,7 +282,7 @@ int net_listen(struct net *self, const char *address, bool links, uint16_t *port
         return err_set(err, ERR_TOO_LARGE, "more than %d addresses for the mesh", NET_LISTEN_MAX);
     if (!self->has_key && is_any(&at))
         narrow(&at);
-    if (!net_may_speak(self, &at))
+    if (!self->has_key && !wire_addr_is_loopback(&at))
         return err_set(
             err, ERR_INVALID,
             "the mesh at %.100s needs a key file: without one, it is limited to this machine",

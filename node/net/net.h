@@ -10,7 +10,8 @@
  * end with one link: the one that the node with the smaller id opened.
  *
  * Without a key file the mesh is for one machine: what does not come from a loopback address is
- * dropped and counted, and nothing is sent to another.
+ * dropped and counted, and nothing is sent to another. With `forbids_peers` that holds for every
+ * address.
  *
  * Nobody who lacks the key ever gets an answer to a datagram. A connection that
  * names a key of ours (one byte) gets 37 bytes that anybody may have, and then its end.
@@ -94,6 +95,7 @@ struct net_config {
      * all decrypt. The file must be ours or root's and closed to everybody else (0600, 0400). NULL:
      * loopback only. */
     const char *key_file;
+    bool forbids_peers;              /* only without a key file */
     const struct net_events *events; /* borrowed for ever */
     void *arg;
 
@@ -190,7 +192,7 @@ int net_resolve(struct net *self, const char *name, uint16_t default_port, net_r
 struct net_stats {
     /* datagrams */
     uint64_t datagrams_in, datagrams_out, datagram_bytes_in, datagram_bytes_out;
-    uint64_t datagrams_foreign;   /* not from this machine, and there is no key */
+    uint64_t datagrams_foreign;   /* from an address that needs a key, and there is none */
     uint64_t datagrams_malformed; /* too short, too long, another version of the packet */
     uint64_t datagrams_keyless;   /* sealed with a key that we do not have */
     uint64_t datagrams_forged;    /* changed, another key of that number, or another cluster */
@@ -205,7 +207,7 @@ struct net_stats {
     uint64_t links_opened, links_accepted, links_up, links_lost, links_bye;
     uint64_t links_refused;    /* nobody listened */
     uint64_t links_unreached;  /* no connection or no HELLO in time */
-    uint64_t links_foreign;    /* not from this machine, and there is no key */
+    uint64_t links_foreign;    /* from an address that needs a key, and there is none */
     uint64_t links_garbage;    /* bytes that are no handshake, or that end inside one */
     uint64_t links_forged;     /* a frame that does not open, or a key that we do not have */
     uint64_t links_oversized;  /* a frame over its limit */

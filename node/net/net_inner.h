@@ -131,7 +131,7 @@ void probe_cancel_all(struct net *self);
 /* Says whether an address may be spoken with. */
 static inline bool net_may_speak(const struct net *self, const struct wire_addr *addr)
 {
-    return self->has_key || wire_addr_is_loopback(addr);
+    return self->has_key || (!self->config.forbids_peers && wire_addr_is_loopback(addr));
 }
 
 /* ---- udp.c */

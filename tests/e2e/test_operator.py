@@ -6,6 +6,7 @@ import stat
 
 import pytest
 import zips
+from mesh import new_key
 from node import Node
 
 pytestmark = pytest.mark.harmless
@@ -63,7 +64,9 @@ def test_the_token_stays(node):
     assert token_of(node) == token
 
 
-def test_a_bad_address(node):
+def test_a_bad_address(node, tmp_path):
+    node.stop()
+    node.start("--key-file", new_key(str(tmp_path / "mesh.key")))
     for body in ({}, {"address": ""}, {"address": 5}, [], {"address": "a b:1"}):
         answer = ask(node, "/join", token_of(node), body)
         assert (answer.status, answer.json()["code"]) == (400, "bad-join"), (body, answer)

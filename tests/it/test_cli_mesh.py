@@ -59,7 +59,7 @@ def test_a_table_of_nodes():
     (node("n2", "full"), "n2 has a full disk"),
     (me({"net": {"datagrams_keyless": 2, "datagrams_forged": 1}}), "3 refused packets or links have another key"),
     (me({"net": {"links_mismatched": 4}}), "4 refused packets or links belong to another node"),
-    (me({"net": {"datagrams_foreign": 5, "links_foreign": 1}}), "6 refused packets or links come from other machines"),
+    (me({"net": {"datagrams_foreign": 5, "links_foreign": 1}}), "6 refused packets or links need a --key-file"),
     (me({"net": {}, "own": {"degraded": 1}}), "1 results were settled without a majority")])
 def test_warnings(row, words):
     found = [line for line in lines(mesh(row)) if line.startswith("warning: ")]

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import zips
-from mesh import Mesh
+from mesh import Mesh, new_key
 from node import Answer, Node, form
 
 STAFF = "the-token-of-the-staff"
@@ -21,6 +21,12 @@ def token_options(folder: Path) -> list[str]:
     path.write_text(STAFF + "\n")
     os.chmod(path, 0o600)
     return ["--token-file", str(path)]
+
+
+def peer_options(folder: Path) -> list[str]:
+    """The same for nodes that may join each other: all calls with one folder give the same key."""
+    key = folder / "mesh.key"
+    return [*token_options(folder), "--key-file", str(key) if key.exists() else new_key(str(key))]
 
 
 def ask(node: Node, token: str, method: str, path: str, body: Any = None, **headers: str) -> Answer:

@@ -14,7 +14,7 @@ import damage
 import pytest
 import worksheets
 from browser import Browser, check_accessible
-from course import STAFF, Course, ask, token_options
+from course import STAFF, Course, ask, peer_options
 from described import check, described
 from node import PROGRAM, Node, environment
 
@@ -24,7 +24,7 @@ pytestmark = pytest.mark.harmless
 @pytest.fixture
 def course(tmp_path: Path) -> Iterator[Course]:
     """Ana has 4 and then 16. The last record of the log adjusts Cy's 8 to 13."""
-    with Node(tmp_path, *token_options(tmp_path), is_warm=True) as node:
+    with Node(tmp_path, *peer_options(tmp_path), is_warm=True) as node:
         course = Course.create(node, STAFF, {"test_a.py": damage.TESTS}, "Ana\nCy\n")
         for student, steps in ("Ana", 1), ("Ana", 4), ("Cy", 2):
             course.hand_in(student, {"steps.py": f"def done(k):\n    return k < {steps}\n"})
@@ -191,7 +191,7 @@ def test_a_first_peer_does_not_end_a_loss_of_records(course: Course, tmp_path: P
     node.kill()
     for path in Path(node.data, "log").iterdir():
         damage.zero(path)
-    with Node(tmp_path / "peer", *token_options(tmp_path)) as peer:
+    with Node(tmp_path / "peer", *peer_options(tmp_path)) as peer:
         node.options += ["--join", peer.address]
         start(node)
         node.wait_until(lambda: "caught_up" in Path(node.log).read_text(), "a round with the peer")
@@ -211,7 +211,7 @@ def test_a_log_that_cannot_be_checked_is_named(course: Course) -> None:
 @pytest.mark.ci
 def test_a_peer_counts_the_losses(course: Course, tmp_path: Path) -> None:
     remove_result(course.node, course.students()["Ana"]["counted"]["evaluation"])
-    with Node(tmp_path / "peer", "--join", course.node.address, *token_options(tmp_path)) as peer:
+    with Node(tmp_path / "peer", "--join", course.node.address, *peer_options(tmp_path)) as peer:
 
         def seen() -> list[Any]:
             return [row["losses"] for row in ask(peer, STAFF, "GET", "/nodes").json()["nodes"] if "losses" in row]
