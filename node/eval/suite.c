@@ -8,6 +8,7 @@
 #include "node/eval/suite.h"
 
 #include "node/doc/doc_runs.h"
+#include "node/score/vault.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
@@ -32,7 +33,7 @@ enum suite suite_classify(const struct doc_grading *grading, const char *path)
     if (!doc_is_given(grading, path))
         return SUITE_OWN;
     uint32_t group = 0;
-    if (doc_has_format(grading) && str_starts_with(path, DOC_HIDDEN_PREFIX))
+    if (str_starts_with(path, DOC_HIDDEN_PREFIX) && vault_exists(grading))
         group = 2 + doc_given_index(grading, path);
     else if (doc_has_format(grading) && doc_selector_file_len(path) == 0)
         group = 1;
@@ -115,6 +116,7 @@ const struct job_given *suite_rules_init(struct suite_rules *self,
     given->import_ms = given->test_timeout_ms > IMPORT_MS ? given->test_timeout_ms : IMPORT_MS;
     given->has_settings = grading->has_settings;
     given->has_credit = doc_has_format(grading);
+    given->has_vault = vault_exists(grading);
     given->loads_own_plugins = grading->loads_own_plugins;
     given->folder = grading->folder;
     given->seed = derive_seed(rules_seed(grading), given->is_whole ? SUITE_VISIBLE : suite_id);

@@ -17,6 +17,7 @@
 #include "node/prepare/stage.h"
 #include "node/prepare/unit_name.h"
 #include "node/prepare/units.h"
+#include "node/score/vault.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/log.h"
@@ -392,6 +393,20 @@ static void keep_given_files(struct prepare_work *work, const struct doc_grading
     work->has_formats = doc_has_format(grading);
 }
 
+static void keep_absent(struct prepare_work *work, const struct doc_grading *grading)
+{
+    const char **paths = arena_take_array(work->arena, grading->module_count + 1, sizeof *paths);
+    const char *folder = grading->folder ? grading->folder : "";
+    size_t count = 0;
+    for (size_t i = 0; i <= grading->module_count; i++) {
+        owned_mem char *path = mem_printf("%s%s%s", folder, *folder ? "/" : "",
+                                          i == 0 ? VAULT_FOLDER : grading->modules[i - 1]);
+        if (i == 0 || doc_selector_file_len(path) > 0)
+            paths[count++] = arena_text(work->arena, path, strlen(path));
+    }
+    work->absent = (struct doc_words){paths, count};
+}
+
 /* A stored plan may name its list only in words. Today's description need not have that list, so
  * such a plan binds neither the packages nor the build. */
 static bool has_unnumbered_list(const struct doc_plan *plan)
@@ -459,6 +474,8 @@ static void keep_request(struct prepare_work *work, const struct prepare_spec *s
         work->placement = arena_text(work->arena, spec->req->grading->placement, DOC_PLACEMENT_MAX);
         work->folder = arena_text(work->arena, spec->req->grading->folder, DOC_PATH_MAX);
     }
+    if (has_given_modules)
+        keep_absent(work, spec->req->grading);
     if (has_given_modules && (req.given_setup || req.options.setup))
         keep_given_files(work, spec->req->grading);
     if (spec->secrets)

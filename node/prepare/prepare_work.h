@@ -106,6 +106,7 @@ struct prepare_work {
     char **given; /* test modules that came with the overlay */
     size_t given_count;
     struct doc_words given_files; /* its other Python files; only with a set-up command */
+    struct doc_words absent;      /* for `job_spec.absent`; in `arena` */
     bool has_formats;
     bool keeps_own;                          /* the project's folder of tests */
     bool has_given_tests;                    /* the request has, though this tree may not */

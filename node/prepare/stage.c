@@ -337,7 +337,11 @@ static struct job_environment choose_environment(struct prepare_work *work, cons
 struct job_spec stage_job(struct prepare_work *work, enum job_kind kind, const struct env *env)
 {
     assert(order_slot(&work->order) != ORDER_SLOT_NONE);
+    bool runs_project = kind == JOB_INSTALL || kind == JOB_COLLECT || kind == JOB_ASK ||
+                        kind == JOB_SETUP || kind == JOB_DISCOVER;
     return (struct job_spec){.kind = kind,
+                             .absent = work->absent.items,
+                             .absent_count = runs_project ? work->absent.count : 0,
                              .environment = choose_environment(work, env),
                              .layers = {stage_tree(work)},
                              .layer_count = 1,

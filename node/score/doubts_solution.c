@@ -5,6 +5,7 @@
 
 #include "node/score/lacking.h"
 #include "node/score/symptoms.h"
+#include "node/score/vault.h"
 #include "proto/base/mem.h"
 
 #include <string.h>
@@ -65,36 +66,51 @@ bool doubts_is_passed(const struct weights_function *function)
 
 /* ---- with a solution ------------------------------------------------------------------------- */
 
-/* `test` is a test or a module of `rec`, and `failure` the function's result or NULL. The kind of
- * the warning and the remedy follow from the evidence. */
-static void distrust_solution(struct doubts *self, const struct doc_rec *rec, const char *test,
-                              const struct doc_function *failure)
+/* Returns a sentence to precede the advice on a failure in the module `path`, or "". */
+static const char *suspect_concealing(const struct doc_grading *grading, const char *path)
 {
+    return vault_conceals(grading) && !doc_find_hiding_rule(grading, path, path)
+               ? "The visible tests run without the hidden functions. If this one depends on them, "
+                 "set `conceal = no` in testmesh.ini, which lets a submission read them. "
+               : "";
+}
+
+/* `test` is a test or a module of `module`, and `failure` the function's result or NULL. The kind
+ * of the warning and the remedy follow from the evidence. */
+static void distrust_solution(struct doubts *self, const struct summary_module *module,
+                              const char *test, const struct doc_function *failure)
+{
+    const struct doc_rec *rec = module->rec;
     const struct doc_plan *plan = doc_plan(self->doc, rec->p);
     const char *error = failure && failure->error ? failure->error : rec->message;
     owned_mem char *lacking = lacking_find(failure ? rec->notes : rec->message);
-    const char *module = failure && failure->lacks ? failure->lacks : lacking;
+    const char *missing = failure && failure->lacks ? failure->lacks : lacking;
     const char *kind = "solution-fails";
     owned_mem char *finding =
         mem_printf("the solution fails %s (%s)", test, error ? error : "no message");
     owned_mem char *advice = NULL;
-    if (module) {
+    bool is_of_folder = false;
+    if (missing) {
         kind = "missing-package";
         advice = mem_printf("It lacks the module %s. Name its package in a requirements.txt beside "
                             "the tests, or add the module to the solution.",
-                            module);
+                            missing);
     } else if (plan && plan->misplaced && plan->remedy) {
         kind = "misplaced";
         advice = mem_printf("Perhaps %s. %s", plan->misplaced, plan->remedy);
     } else if (failure && failure->sought) {
         advice = explain_sought(failure->sought);
-        doubts_distrust_folder(self, finding, advice);
-        return;
+        is_of_folder = true;
     } else {
         advice = mem_strdup(
             "Correct the solution or the test, or give the test no points. " OTHER_CURES);
     }
-    doubts_distrust(self, kind, "", finding, advice);
+    owned_mem char *whole =
+        mem_printf("%s%s", suspect_concealing(self->doc->req->grading, module->path), advice);
+    if (is_of_folder)
+        doubts_distrust_folder(self, finding, whole);
+    else
+        doubts_distrust(self, kind, "", finding, whole);
 }
 
 static void check_solution(struct doubts *self, const struct summary_project *solution)
@@ -107,7 +123,7 @@ static void check_solution(struct doubts *self, const struct summary_project *so
         const struct weights_module *known =
             &weights->modules[doc_given_index(weights->grading, module->path)];
         if (known->is_unknown && summary_is_bad(module->outcome)) {
-            distrust_solution(self, module->rec, module->path, NULL);
+            distrust_solution(self, module, module->path, NULL);
             return;
         }
         for (size_t f = known->first; f < known->first + known->count; f++) {
@@ -116,7 +132,7 @@ static void check_solution(struct doubts *self, const struct summary_project *so
             if (!row || !row->result->fails || !doubts_counts_for_maximum(function))
                 continue;
             owned_mem char *test = name_test(weights, function);
-            distrust_solution(self, row->rec, test, row->result);
+            distrust_solution(self, module, test, row->result);
             return;
         }
     }

@@ -14,6 +14,7 @@
 #include "node/score/weights.h"
 
 #include "node/doc/doc_runs.h"
+#include "node/score/vault.h"
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
 #include "proto/base/u64.h"
@@ -453,7 +454,7 @@ static void apply_settings(struct weights *self, uint32_t index)
     bool is_hidden_part = str_starts_with(path, DOC_HIDDEN_PREFIX);
     owned_mem char *other = is_hidden_part ? mem_strdup(path + strlen(DOC_HIDDEN_PREFIX))
                                            : mem_printf(DOC_HIDDEN_PREFIX "%s", path);
-    if (doc_has_format(grading) && doc_is_given(grading, other) &&
+    if (doc_is_given(grading, other) && vault_exists(grading) &&
         module_points(grading, doc_given_index(grading, other), false) == group.points)
         group.modules[group.count++] = &self->modules[doc_given_index(grading, other)];
     if (is_hidden_part && group.count > 1)

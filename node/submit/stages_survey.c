@@ -4,6 +4,7 @@
  * and the tests with their answers concealed. */
 #include "node/submit/stages.h"
 
+#include "node/score/vault.h"
 #include "proto/base/ini.h"
 #include "proto/base/mem.h"
 
@@ -128,7 +129,7 @@ static int unpack_tests(struct submit *self, const struct submit_facts *facts,
 {
     (void)facts;
     (void)err;
-    if (doc_has_format(&self->grading.doc))
+    if (vault_exists(&self->grading.doc))
         *out = make_unpack_effect(SUBMIT_TESTS);
     return 0;
 }

@@ -198,7 +198,7 @@ static const char *take_placement(struct submit_grading *self, const struct ini_
     bool is_folder = row->setting == SETTING_FOLDER;
     self->has_submission |= row->setting == SETTING_SUBMISSION;
     if (is_folder && self->doc.format_count > 0)
-        return "cannot be used with conceal or with the format of another grader";
+        return "cannot be used with the format of another grader";
     if (self->has_submission && self->folder)
         return "cannot be used here: folder also acts as submission, so set only one of them";
     return placement_add(&self->placement, row->key, row->value);

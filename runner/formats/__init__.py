@@ -81,12 +81,13 @@ class Module(NamedTuple):
 
 class Found(NamedTuple):
     """The result of a format's survey: its modules, and its changes to the files. Paths are relative to the tree."""
-    title: str  # for users: "nbgrader notebook"; "" if the format is not used, and only `warnings` count
+    title: str  # for users: "nbgrader notebook"; with "" and no `modules`, only `warnings` count
     modules: Sequence[Module] = ()   # in addition to `Tree.modules`, which may be named again to describe their tests
     not_modules: Sequence[str] = ()  # entries of `Tree.modules` that stay as files, but are not run
     removed: Sequence[str] = ()      # files with answers
     moved: Mapping[str, str] = {}    # files, from their old path to a new one
     written: Mapping[str, bytes] = {}  # new files, or new contents
+    masks: Mapping[str, bytes] = {}  # new contents of test modules, for jobs only; `Module.files` win over them
     data: Any = None                 # JSON for all jobs, and for survey_project(): no answers
     packages: Sequence[str] = ()     # requirement lines
     has_all_packages: bool = False   # The original grader installs no list of a student.

@@ -42,7 +42,7 @@ def run(module: str, arguments: Sequence[str], grades: Any, plugins: Sequence[ob
     if not keeps_vault:
         jobs.delete_vault(root)
     jobs.prepare(root, state)
-    frame = frames.Frame(root, state, grades, lambda item, may_interrupt=False: None)
+    frame = frames.Frame(root, state, grades, lambda item, may_interrupt=False, is_replay=False: None)
 
     class PartFilter:
         """Drops the tests that belong to the other (visible or hidden) part of a module."""

@@ -7,6 +7,7 @@ visible and a hidden part. The hidden part is called its twin, and is named TWIN
 from __future__ import annotations
 
 import base64
+import glob
 import importlib
 import json
 import os
@@ -24,36 +25,45 @@ PR_SET_DUMPABLE = 4
 
 
 def read_vault(root: str, modules: Sequence[str], has_vault: bool, project_formats: Sequence[str],
-               is_complete: bool = False) -> State:
+               is_complete: bool = False, folder: str = "") -> State:
     """Reads the stored data of `modules`, writes their concealed files into the tree, and returns the job's state.
 
     `project_formats` are formats that the project's own files call for. With `is_complete`, it also reads the hidden
-    parts of the modules' complete run, the group of modules that share a process.
+    parts of the modules' complete run, the group of modules that share a process. The instructor's files are in
+    `folder`, which the paths in the state include, and those in `modules` and in the vault do not.
 
     In the state, "formats" has the data of each active format, and "parts" the pairs (format, module). "own" names the
     format of each module that is not an ordinary Python file. "hidden" has the tests of each path's hidden part, and
     "given" the instructor's files.
     """
     def read(name: object) -> Any:
-        with open(os.path.join(root, VAULT, "%s.json" % name), "rb") as file:
+        with open(os.path.join(root, folder, VAULT, "%s.json" % name), "rb") as file:
             return json.load(file)
 
+    def from_top(path: str) -> str:
+        return TWIN * path.startswith(TWIN) + os.path.join(folder, untwin(path))
+
     index = read("formats") if has_vault else {"formats": {}, "modules": {}, "given": []}
-    paths = {untwin(module) for module in modules}
+    paths = {from_top(untwin(module)) for module in modules}
     run = [module for module in find_run(index, modules[0]) if is_complete or module in modules]
-    stored = {path: read(index["modules"][path]) for path in run or modules if path in index["modules"]}
+    stored = {from_top(path): read(index["modules"][path]) for path in run or modules if path in index["modules"]}
     parts = [(name, part) for each in stored.values() for name, part in each["parts"].items()]
+    files = dict(index.get("masks", {}))
     for _, part in parts:
-        for path, content in part.pop("files").items():
-            write_file(os.path.join(root, path), base64.b64decode(content))
+        part["path"] = from_top(part["path"])
+        files.update(part.pop("files"))
+    for path, content in files.items():
+        write_file(os.path.join(root, folder, path), base64.b64decode(content))
+        delete_byte_code(os.path.join(root, folder, path))
     parts = join_parts([(name, part) for name, part in parts if part["path"] in paths])
     own = {part["path"]: name for name, part in parts if not part["is_ordinary"]}
     is_isolated = len(own) == len(paths) and all(index["formats"][name]["is_isolated"] for name in own.values())
     active = {**dict.fromkeys(project_formats), **{name: each["data"] for name, each in index["formats"].items()}}
     return {"formats": {name: data for name, data in active.items() if not is_isolated or name in own.values()},
-            "parts": parts, "own": own, "given": index["given"], "notes": [],
+            "parts": parts, "own": own, "given": list(map(from_top, index["given"])), "notes": [],
             "hidden": {untwin(path): each["hidden"] for path, each in stored.items()},
-            "modules": list(modules), "run": [path for path in dict.fromkeys(map(untwin, run)) if path in paths],
+            "modules": list(map(from_top, modules)),
+            "run": [path for path in dict.fromkeys(map(untwin, run)) if path in paths],
             "is_twin": all(module.startswith(TWIN) for module in modules) and bool(stored),
             "is_isolated": is_isolated}
 
@@ -76,6 +86,13 @@ def join_parts(parts: Sequence[tuple[str, Any]]) -> list[tuple[str, Any]]:
 def delete_vault(root: str) -> None:
     if os.path.isdir(os.path.join(root, VAULT)):
         shutil.rmtree(os.path.join(root, VAULT))
+
+
+def delete_byte_code(path: str) -> None:
+    """Deletes what the node has compiled of a Python file, since that has the tests which its mask lacks."""
+    folder, name = os.path.split(os.path.splitext(path)[0])
+    for cached in glob.glob(glob.escape(os.path.join(folder, "__pycache__", name)) + ".*.pyc"):
+        os.unlink(cached)
 
 
 def untwin(path: str) -> str:

@@ -73,7 +73,7 @@ class Frame:
         for path in self.placeholders:
             _job.write_file(path, b"")
         self.replayed: set[int] = set()
-        self.order: list[pytest.Item] = []
+        self.order: list[pytest.Item] = []  # the selected tests of both parts
 
     def list_plugins(self) -> list[object]:
         plugins = [code.plugin(job) for _, code, job in self.jobs if hasattr(code, "plugin")]
@@ -111,17 +111,22 @@ class Frame:
             yield from self._collect(parent, path=file_path)
 
     def pytest_itemcollected(self, item: pytest.Item) -> None:
-        self.order.append(item)
         path, name = os.path.relpath(path_of(item), self.root), name_of(item).partition("[")[0]
         for _, _, job in self.jobs:
             for test in (test for module in job.modules if module.path == path for test in module.tests):
                 if test.seconds and test.name == name:
                     item.add_marker(pytest.mark.timeout(test.seconds))
 
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_collection_finish(self, session: pytest.Session) -> Iterator[None]:
+        self.order = list(session.items)
+        yield
+
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtestloop(self, session: pytest.Session) -> None:
-        """Reinserts the visible tests that precede each selected hidden test, for replay. Visible tests before a hidden
-        test that does not run stay out, because one of them may have crashed the previous process."""
+        """Reinserts the visible tests that precede each selected hidden test, for replay. After a test has ended a
+        process, the next process starts behind it, as in a module with one part. If that was a replayed test,
+        `state["replayed"]` counts the replays up to it."""
         if not (self.state["is_twin"] and any(part["replays"] for _, part in self.state["parts"])):
             return
         wanted, waiting, items = set(map(id, session.items)), [], []
@@ -133,14 +138,15 @@ class Frame:
                 self.replayed.update(map(id, waiting))
                 items += waiting + [item]
             waiting = []
-        session.items[:] = items
+        session.items[:] = items[self.state.get("replayed", 0):]
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_protocol(self, item: pytest.Item, nextitem: pytest.Item | None) -> bool | None:
-        """Runs a replayed test without a report. The node sees it as a part of the next reported test."""
+        """Runs a replayed test without a report. The node times it, but does not blame the next reported test."""
         if id(item) not in self.replayed:
             return None
         items = item.session.items
-        self.restart_clock(next(other for other in items[items.index(item):] if id(other) not in self.replayed))
+        self.restart_clock(next(other for other in items[items.index(item):] if id(other) not in self.replayed),
+                           is_replay=True)
         runner.runtestprotocol(item, log=False, nextitem=nextitem)
         return True

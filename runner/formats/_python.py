@@ -37,6 +37,7 @@ class Entry(NamedTuple):
     path: str  # the file that defines it, which differs from the module for an imported test
     node: Function
     is_certain: bool  # pytest will collect it under this name
+    is_unittest: bool = False  # a method of a TestCase
 
 
 def name_parts(node: ast.AST) -> list[str]:
@@ -150,7 +151,8 @@ class Suite:
                 if name.startswith("test") and not any("fixture" in name_parts(part)
                                                        for part in each.node.decorator_list):
                     yield Entry(prefix + name, each.path, each.node,
-                                is_certain and each.is_certain and (is_unittest or not self.has_own_patterns))
+                                is_certain and each.is_certain and (is_unittest or not self.has_own_patterns),
+                                is_unittest)
             elif not is_unittest and prefix.count("::") < DEPTH_MAX:
                 members, is_case = self._members(each)
                 is_collected = is_case or (name.startswith("Test") and not {"__init__", "__new__"} & set(members))

@@ -6,6 +6,7 @@ a job deletes before any student code runs. It contains:
 
     formats.json   {"formats": {NAME: {"data", "is_isolated"}}, "modules": {PATH: number}, "given": [PATH],
                     "packages": [str], "has_all_packages": bool, or missing for false,
+                    "masks": {PATH: the base64 of `Found.masks`}, or missing,
                     "has_real_runners": true, which only `testmesh repro` of 0.8.0 reads,
                     "runs": [[the PATHs of a complete run, in its order]], or missing}
     NUMBER.json    one module: {"parts": {NAME: Module}, "hidden": [names of the tests in its hidden part]}
@@ -27,6 +28,7 @@ import traceback
 from typing import Any, Iterable, Mapping, Sequence
 
 from . import AFTER_PUBLISHED, HIDDEN, NO_MESSAGES, PACKAGE, TWIN, VAULT, VISIBLE, Found, Module, Refusal, Tree, _job
+from . import hidden_tests
 from ._python import Suite
 from ._signs import list_used_files, warn_of_decorators
 
@@ -196,6 +198,7 @@ def fill_vault(files: Files, found: Mapping[str, Found], named: Mapping[str, Map
                     "modules": {path: number for number, path in enumerate(named)},
                     "given": files.list_given(),
                     "runs": list_runs(found, named),
+                    "masks": {path: text for each in found.values() for path, text in each.masks.items()},
                     "has_real_runners": True,
                     "has_all_packages": any(each.has_all_packages for each in found.values()),
                     "packages": [line for each in found.values() for line in each.packages]})
@@ -273,25 +276,34 @@ def report_error(tree: Tree, error: Exception) -> dict[str, str]:
 
 
 def survey(root: str, question: Mapping[str, Any], out: int) -> dict[str, Any]:
-    """Surveys the tests in `root`, and returns the report. `question` has the arguments of Tree. If any format is
-    found, writes tests.tar and perhaps solution.tar into the folder with the descriptor `out`."""
+    """Surveys the tests in `root`, and returns the report. `question` has the arguments of Tree. If the tests need a
+    vault, writes tests.tar and perhaps solution.tar into the folder with the descriptor `out`."""
     tree = Tree(root, **question)
     try:
         found = run_surveys(tree)
         warnings = [text for each in found.values() for text in each.warnings]
         used = {key for name in found for key in getattr(FORMATS[name], "KEYS", ())}
+        may_conceal = "hidden_tests" in found
         found = {name: each for name, each in found.items() if each.title}
-        report = write_results(tree, found, out) if found else find_unusual_modules(tree)
-        if "modules" in report and not found:
+        is_plain = not found
+        report = find_unusual_modules(tree) if is_plain else {}
+        if report:
+            tree.modules = report["modules"]
             warnings.append("pytest would not find the tests by their names, so these files run: " +
-                            ", ".join(report["modules"][:10]))
+                            ", ".join(tree.modules[:10]))
+        concealed = hidden_tests.conceal(tree, list(found.values())) if may_conceal else Found("")
+        warnings += concealed.warnings
+        if concealed.modules:
+            found["hidden_tests"] = concealed
+        if found:
+            report = write_results(tree, found, out)
         with contextlib.suppress(RecursionError):  # pytest may still run such a file
             suite, modules = Suite(tree), report.get("modules", tree.modules)
             report["functions"] = list_functions(suite, modules, name_modules(found))
             not_starters = {path for each in found.values() for path in each.not_starters}
             report["uses"] = [each for each in list_used_files(suite, modules, not_starters)
                               if len(ascii(each)) <= LISTED_BYTES][:LISTED_MAX]
-            if not found and not any(row[0] == "points" for row in question.get("rows", ())):
+            if is_plain and not any(row[0] == "points" for row in question.get("rows", ())):
                 warnings += warn_of_decorators(suite, modules)
     except Exception as error:
         return report_error(tree, error)

@@ -15,7 +15,6 @@ import errno
 import json
 import os
 import re
-import shutil
 import stat
 import subprocess
 import traceback
@@ -24,7 +23,7 @@ from typing import Any, Callable, Iterator
 import describe_places as places
 import describe_skip as skip
 
-from . import installed, migration, payload, repository
+from . import hidden, installed, migration, payload, repository
 
 TASK = ".testmesh-task"
 RESERVED_FOLDER = ".testmesh"
@@ -59,21 +58,19 @@ def set_up(root: str, job: dict[str, Any], task: dict[str, Any], record_fd: int)
     output, given = job["output_fd"], list_given(root, task)
     folders = {folder for path in given for folder in folders_above(path)}
     settings, modules = installed.read_run(root), list_modules(root)
+    reserved = RESERVED_FOLDER + "/", os.path.join(task.get("given_folder", ""), payload.VAULT, "")
 
     def is_protected(path: str) -> bool:
         """Whether the path is stored before the commands run. payload.VAULT is the private folder of the test
         formats."""
-        return path.split("/")[0] in (RESERVED_FOLDER, payload.VAULT) or path in given or \
+        return (path + "/").startswith((*reserved, payload.VAULT + "/")) or path in given or \
             overrides(root, path, given, folders)
 
     copy, linked = TreeCopier(task["bytes_max"]), places.find_linked_folder(root)
     with opened(root, os.O_DIRECTORY) as top:
         copy.folder(top, output, "", lambda path: path in folders or is_protected(path))
-        shutil.rmtree(os.path.join(root, payload.VAULT), ignore_errors=True)
-        for path in given.intersection(os.path.join(task.get("given_folder", ""), each)
-                                       for each in task["modules"]):
-            if path.endswith(".py"):
-                os.unlink(os.path.join(root, path))
+        if job["absent"]:
+            hidden.remove_tests(root, job["absent"])
         error = run_in_child(root, task, (output, record_fd))
         if error:
             return {"error": error}

@@ -41,7 +41,8 @@ def begin(job: dict[str, Any], root: str, modules: Sequence[str], more: Sequence
     job names its modules by their real paths, and its list of the instructor's files has no file of the student."""
     jobs, given = load("_job"), job["given"]
     state = job["formats"] = jobs.read_vault(root, modules, given["has_formats"], more,
-                                             is_complete=bool(given["hidden_seed"]))
+                                             is_complete=bool(given["hidden_seed"]), folder=given["folder"])
+    state["replayed"] = job["replayed"]
     if given["hidden_seed"]:  # the hidden modules stay in the tree
         state["hidden_modules"], given["hidden"] = given["hidden"], []
     if state["run"] and job["together"]:
@@ -49,9 +50,10 @@ def begin(job: dict[str, Any], root: str, modules: Sequence[str], more: Sequence
     elif state["is_twin"]:
         job["module"] = jobs.untwin(job["module"])
     if given["has_formats"]:
-        jobs.delete_vault(root)
+        jobs.delete_vault(os.path.join(root, given["folder"]))
         present = set(state["given"])
-        given.update({key: [path for path in given[key] if path in present] for key in ("files", "hidden")})
+        given.update({key: [path for path in given[key] if os.path.join(given["folder"], path) in present]
+                      for key in ("files", "hidden")})
     jobs.prepare(root, state)
 
 
@@ -120,9 +122,10 @@ class Bridge:
         inner = [test for test in jobs.list_tests(self.state, path) if test.startswith(name + "::")]
         return all(jobs.name_module(self.state, path, test) in self.state["hidden_modules"] for test in inner or [name])
 
-    def _restart_clock(self, item: Any, may_interrupt: bool = False) -> None:
-        """Makes the node start the test's time limit again."""
-        self.recorder.stream.send_turn(self.recorder._index(item.nodeid, r.CALL), 2 if may_interrupt else 1)
+    def _restart_clock(self, item: Any, may_interrupt: bool = False, is_replay: bool = False) -> None:
+        """Makes the node start the test's time limit again. With `is_replay`, another test runs before it."""
+        self.recorder.stream.send_turn(self.recorder._index(item.nodeid, r.CALL),
+                                       3 if is_replay else 2 if may_interrupt else 1)
         self.recorder.stream.flush()
 
     def is_case(self, item: Any) -> bool:

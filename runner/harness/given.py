@@ -279,10 +279,12 @@ class Guard(plugin.Recorder):
             super().pytest_deselected(items)
 
     def _is_foreign(self, item: pytest.Item) -> bool:
-        """Whether an item must not run here: a test of the project that a star import or its plugins have added, or a
-        test of the file's other part, if it has a visible and a hidden one."""
-        if self.formats and not self.formats.frame.is_in_part(item):
-            return True
+        """Whether an item must not be reported here: a test of the project, or of the file's other part, if it has a
+        visible and a hidden one."""
+        return bool(self.formats and not self.formats.frame.is_in_part(item)) or self._is_projects(item)
+
+    def _is_projects(self, item: pytest.Item) -> bool:
+        """Whether a star import or a plugin of the project has added the test."""
         if self.formats and self.formats.is_case(item):
             return False
         name = item.nodeid.split("::", 1)[-1].split("[", 1)[0]
@@ -299,6 +301,8 @@ class Guard(plugin.Recorder):
     def _end_collection(self, session: pytest.Session) -> None:
         self.alarm.stop()
         self.monitor.disable_outcome_hooks(session.config)
+        if self.formats:
+            self.formats.frame.order = [item for item in self.formats.frame.order if not self._is_projects(item)]
         for items in (session.items, self.seen):
             self.foreign += [item for item in items if self._is_foreign(item)]
             items[:] = tampering.list_removed(items, self.foreign)

@@ -1,15 +1,29 @@
-"""Deletes the instructor's hidden test modules from a job's copy of the project.
+"""Deletes the instructor's hidden test modules from a job's copy of the project, or for a build all of them.
 
 payload.py calls it before any code of the project runs. That code could otherwise read the modules, and put them into
-the message of a test that students see.
+a message that students see.
 """
 from __future__ import annotations
 
 import ast
 import os
+import shutil
+from _blake2 import blake2b
 from typing import Sequence
 
 from . import source
+
+GIVEN = ".testmesh/given"  # as in own_plugins.py
+
+
+def remove_tests(root: str, absent: Sequence[str]) -> None:
+    """Deletes `job_spec.absent`: the vault and the test modules. A format's module may be named like a student's file,
+    which stays."""
+    vault, *modules = absent
+    shutil.rmtree(os.path.join(root, vault), ignore_errors=True)
+    with open(os.path.join(root, GIVEN), encoding="utf-8") as file:
+        given = set(file.read().split())
+    remove(root, [path for path in modules if blake2b(os.fsencode(path), digest_size=32).hexdigest() in given], ())
 
 
 def remove(root: str, hidden: Sequence[str], given: Sequence[str]) -> None:

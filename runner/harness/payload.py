@@ -135,14 +135,18 @@ def begin(job, root, stream):
             import shutil
 
             shutil.rmtree(os.path.join(root, VAULT), ignore_errors=True)  # a build runs the project's code, too
+        if job["absent"] and job["kind"] != "setup":  # commands.py first stores them
+            from . import hidden
+
+            hidden.remove_tests(root, job["absent"])
         return {}
-    if given["folder"]:
-        add_folder(job, given["folder"])
     more = read_run(root).get("formats", ())
     if given["has_formats"] or more:
         from . import formats
 
         formats.begin(job, root, modules_of(job), more)
+    if given["folder"]:
+        add_folder(job, given["folder"])
     modules = modules_of(job)
     own = job["formats"]["own"] if "formats" in job else ()
     if given["hidden"]:

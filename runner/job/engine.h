@@ -153,6 +153,7 @@ struct job_given {
     uint64_t hidden_seed;
     bool is_whole;   /* the suite is a complete run, or a second run (node/doc/doc_runs.h) */
     bool has_credit; /* the evaluation has a format, so its tests may be told their credit */
+    bool has_vault;  /* see node/score/vault.h */
     bool loads_own_plugins; /* as in struct doc_grading */
     const char *folder;    /* as in struct doc_grading; or NULL */
 };
@@ -214,6 +215,10 @@ struct job_spec {
     /* JSON for runner/harness/services.py: servers that are started before anything else, which
      * needs a sandbox. build: instead, the initial data of the one server is made. NULL: none. */
     const char *services;
+    /* For a job that prepares a project: the paths of the instructor's vault, and then of the test
+     * modules. They are deleted before any code of the project runs. Borrowed like `args`. */
+    const char *const *absent;
+    size_t absent_count;
     struct job_limits limits;
     const struct job_given *given; /* run, together; NULL: the project's own; borrowed for the call */
     const struct job_together *together; /* together; borrowed until the job is done, as is … */

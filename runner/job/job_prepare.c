@@ -307,6 +307,7 @@ int job_prepare(struct job *self, struct err *err)
         .limits = &self->limits,
         .confine = &sandbox,
         .known = &known,
+        .replayed = self->verdict.replayed,
         .whole = job_is_whole(self) ? &self->together : NULL,
         .mark = self->outputs.token,
         .temp_dir = in_jail ? NULL : config->temp_dir,

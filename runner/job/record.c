@@ -133,7 +133,7 @@ static size_t read_fields(struct cursor *in, struct record *out)
         return 2;
     case RECORD_TURN:
         read_index(in, &out->turn.index);
-        cursor_uint(in, 2, &out->turn.begins);
+        cursor_uint(in, 3, &out->turn.begins);
         return 2;
     case RECORD_NEIGHBOUR:
         out->neighbour.begins = read_choice(in, 2) == 1;

@@ -20,7 +20,8 @@
  *                                            or of the zip with the files of a run
  *  10 listed      name, [marker, ...]        a test function that the source of a given module has
  *  11 turn        index, 1 or 0              a test begins, ends; 2: its time begins again, and at
- *                                            the limit it is interrupted before it is killed
+ *                                            the limit it is interrupted before it is killed; 3: a
+ *                                            visible test is replayed before it, unreported
  *  12 stage       module, what, duration us, deselected    where modules share a process: whose
  *                                            records follow; `duration` is all that it had
  *  13 logged      index, text                what a phase of a test logged, before its `phase`

@@ -215,8 +215,10 @@ static bool take_turn(struct verdict *self, const struct record *record)
     struct verdict_case *test = &self->cases[record->turn.index];
     self->running = record->turn.begins ? record->turn.index + 1 : 0;
     self->is_interruptible = record->turn.begins == 2;
+    self->is_replaying = record->turn.begins == 3 && !test->begun;
+    self->replayed = self->is_replaying ? self->replayed + 1 : 0;
     if (record->turn.begins) {
-        test->begun = true;
+        test->begun = !self->is_replaying;
         self->turns++;
     } else if (test->called && !test->finished && !test->removed) {
         test->finished = true; /* a plugin's protocol without a teardown */

@@ -177,6 +177,8 @@ struct verdict {
 
     size_t running;     /* the test that runs now, counted from 1; 0: none */
     uint32_t marker_ms; /* that test's @pytest.mark.timeout; 0: none */
+    bool is_replaying;     /* that test has not begun, and a visible one runs before it */
+    uint32_t replayed;     /* the replays that have begun since the last test, in any process */
     bool is_interruptible; /* that test gets SIGURG at its limit, and then its time once more */
     bool is_in_neighbour; /* the process is importing a module that it does not run */
     unsigned turns;     /* tests that have begun in this process */

@@ -1,9 +1,10 @@
 /* Decides whether a test module continues in a new process after its process has died, and prepares
  * its verdict (the results so far) for that.
  *
- * The test that was running is blamed. The next process gets the list of known tests and skips
- * those that are done. The numbers of processes and of known tests are limited; beyond them the
- * remaining tests become errors. `given` is set for an instructor's tests. */
+ * The test that was running is blamed, unless it was a replay, whose result is in another module.
+ * The next process gets the list of known tests and skips those that are done. The numbers of
+ * processes and of known tests are limited; beyond them the remaining tests become errors. `given`
+ * is set for an instructor's tests. */
 #include "proto/base/hash.h"
 #include "runner/job/engine.h"
 #include "runner/job/together.h"
@@ -141,10 +142,10 @@ bool verdict_next(struct verdict *self, struct job_end *end)
     if (self->kind != JOB_RUN || ends_module(self, end) || self->turns == 0)
         return false;
     bool has_died = verdict_judge_end(self, end, &why);
-    bool has_blamed = self->running > 0;
+    bool has_blamed = self->running > 0 && !self->is_replaying;
     if (has_blamed)
         blame_running_test(self, end);
-    else if (!has_died)
+    else if (!has_died && self->running == 0)
         return false;
     if (has_remaining_tests(self) && self->processes + 1 < VERDICT_PROCESSES_MAX &&
         self->case_count <= VERDICT_KNOWN_MAX) {

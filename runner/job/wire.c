@@ -108,7 +108,7 @@ static void put_given(msgpack_packer *packer, const struct wire_job *job)
     put_key_text(packer, "folder", given->folder ? given->folder : "");
     put_key_flag(packer, "loads_own_plugins", given->loads_own_plugins);
     put_key_count(packer, "hidden_seed", given->hidden_seed);
-    put_key_flag(packer, "has_formats", given->has_credit);
+    put_key_flag(packer, "has_formats", given->has_vault);
     put_key_count(packer, "seed", given->seed);
     put_text(packer, "import_ms");
     msgpack_pack_uint32(packer, given->import_ms);
@@ -205,7 +205,7 @@ void wire_encode_job(const struct wire_job *job, struct buf *out)
     const struct job_spec *spec = job->spec;
     msgpack_packer packer;
     msgpack_packer_init(&packer, out, append);
-    msgpack_pack_map(&packer, 23);
+    msgpack_pack_map(&packer, 25);
     put_key_texts(&packer, "pythons", job->pythons, job->python_word_count);
     put_key_count(&packer, "id", job->id);
     put_key_text(&packer, "kind", kind_name(spec->kind));
@@ -224,6 +224,8 @@ void wire_encode_job(const struct wire_job *job, struct buf *out)
     put_text(&packer, "known");
     msgpack_pack_bin_with_body(&packer, job->known ? buf_str(job->known) : "",
                                job->known ? job->known->len : 0);
+    put_key_count(&packer, "replayed", job->replayed);
+    put_key_texts(&packer, "absent", spec->absent, spec->absent_count);
     put_asked(&packer, &spec->asked);
     put_key_text(&packer, "neighbours", name_neighbours(spec->neighbours));
     put_key_count(&packer, "cgroups", job->cgroup_count);

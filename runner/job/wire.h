@@ -27,6 +27,7 @@ struct wire_job {
         *limits;               /* of this process: those of the spec, or what is left of them */
     const struct buf *confine; /* bytes of the sandbox; empty: none */
     const struct buf *known;   /* of a module: verdict_write_known() */
+    uint32_t replayed;         /* as in struct verdict: the process skips that many replays */
     const struct together *whole; /* the modules of a job with `job_given.is_whole`; or NULL */
     const char *mark;          /* of modules that share a process: outputs.h */
     const char *temp_dir;      /* unsandboxed: where copies are made; NULL in a jail */

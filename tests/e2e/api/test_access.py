@@ -279,7 +279,7 @@ def test_a_student_sees_the_mark_and_the_visible_tests(guarded: Guarded, exam: s
     whole, part = get(""), get("?for=students")
     assert part.json()["projects"]["calc"]["nota"] == whole.json()["projects"]["calc"]["nota"] is not None
     assert list(part.json()["module_results"]["calc"]) == [
-        "test_mixed.py", "test_named.py", "test_open.py", "hidden tests 1", "hidden tests 2"]
+        "hidden tests 1", "test_mixed.py", "test_named.py", "test_open.py", "hidden tests 2", "hidden tests 3"]
     assert part.headers["etag"] != whole.headers["etag"]
     assert b"assert 2 == 3" in get("/logs/calc/test_open.py?for=students").body
     assert get("/logs/calc/test_named.py?for=students").status == 403

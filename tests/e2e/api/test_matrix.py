@@ -58,7 +58,7 @@ def test_one_test_in_all_projects(node: Node, id: str) -> None:
 
 
 def test_hidden_tests_are_not_found_by_name(node: Node) -> None:
-    id = node.submit(calculators.download(), fields=[calculators.tests("[hidden]\ntest_mul = count\n")])
+    id = node.submit(calculators.download(), fields=[calculators.tests("conceal = yes\n[hidden]\ntest_mul = count\n")])
     node.wait_done(id)
     asked = {"test": f"{calculators.MODULE}::test_mul[2]"}
     assert list(node.tests(id, **asked, **{"for": "students"})) == []

@@ -76,8 +76,8 @@ def test_gradescope(node: Node, mode: str) -> None:
 
 
 def test_ordinary_tests(node: Node) -> None:
-    feedback, results = export(node, {"test_calc.py": ORDINARY, "testmesh.ini": "[hidden]\ntest_hidden = name\n"},
-                               "feedback.txt", "gradescope.json")
+    tests = {"test_calc.py": ORDINARY, "testmesh.ini": "conceal = yes\n[hidden]\ntest_hidden = name\n"}
+    feedback, results = export(node, tests, "feedback.txt", "gradescope.json")
     for text in (feedback, results):
         assert all(part in text for part in ("x" * 500 + " HINT-A", "HINT-B", "HINT-C", "y" * 4096, "HINT-D"))
         assert text.count("[... cut to 4096 bytes ...]") == 1 and "SECRET" not in text

@@ -146,8 +146,8 @@ def test_points_are_the_instructors(node: Node) -> None:
     id = node.submit(calculators.download(), fields=[calculators.tests(settings)])
     node.wait_done(id)
     results = json.loads(text(node, id, "gradescope.json?project=Zo%C3%A9%20M%C3%BCller"))
-    assert [test["max_score"] for test in results["tests"]] == [10, 10, 10, 30, 30, 10]
-    assert results["score"] == 90 and results["tests"][5]["visibility"] == "hidden"
+    assert [test["max_score"] for test in results["tests"]] == [10, 10, 10, 10, 30, 30]
+    assert results["score"] == 90 and results["tests"][0]["visibility"] == "hidden"
     assert text(node, id, "feedback.txt?project=Zo%C3%A9%20M%C3%BCller") == (
         "Zoé Müller\nMark: 90.00 of 100\n5 of 6 tests passed.\n\n1 hidden test failed   (-10.00)\n")
 

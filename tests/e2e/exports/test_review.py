@@ -53,7 +53,7 @@ def row_of(table: bytes, name: str) -> list[str]:
 
 @pytest.fixture(name="id", scope="module")
 def fixture_id(node: Node) -> str:
-    id = node.submit(calculators.download(), fields=[calculators.tests("[hidden]\ntest_mul = name\n")])
+    id = node.submit(calculators.download(), fields=[calculators.tests("conceal = yes\n[hidden]\ntest_mul = name\n")])
     node.wait_done(id)
     return id
 

@@ -208,10 +208,10 @@ def test_a_check_lists_the_tests_and_judges_them(node: Node) -> None:
     tests = {"tests/test_calc.py": TESTS, "tests/testmesh.ini": "[points]\ntest_mul = 3\n[hidden]\ntest_mul = name\n"}
     result = check(node, tests, {"calc.py": ADD + MUL})
     assert (result["ok"], result["points"], result["empty"], result["warnings"]) == (True, 4, {"nota": 0}, [])
-    assert result["tests"][1] == {"id": "tests/test_calc.py::test_mul", "cases": 1, "points": 3, "extra": False,
+    assert result["tests"][0] == {"id": ".hidden/tests/test_calc.py::test_mul", "cases": 1, "points": 3, "extra": False,
                                   "visibility": "name", "empty": "failed", "solution": "passed"}
     result = check(node, tests, {"calc.py": ADD + WRONG_MUL})
-    assert not result["ok"] and warnings(result)["solution-fails"].endswith(": tests/test_calc.py::test_mul")
+    assert not result["ok"] and warnings(result)["solution-fails"].endswith(": .hidden/tests/test_calc.py::test_mul")
     result = check(node, {**tests, "tests/calc.py": ADD + MUL})
     assert not result["ok"] and "empty project gets full marks" in result["problems"][0]
     assert "tests/test_calc.py::test_add" in warnings(result)["empty-passes"]

@@ -53,7 +53,7 @@ def test_a_changed_id_is_only_a_title(node: Node, hook: str, pin: str) -> None:
     assert "adds two numbers" in seen and not any(word in seen for word in ("multiplies", "test_mul", "SECRET"))
 
 
-@pytest.mark.parametrize("more", ["conceal = yes\n", ""])
+@pytest.mark.parametrize("more", ["conceal = yes\n", "conceal = no\n"])
 def test_a_hidden_line_matches_although_the_empty_project_cannot_be_set_up(node: Node, more: str) -> None:
     settings = "setup = test -f calc.py\n" + more + "[hidden]\ntest_calc.py::test_add = count\n"
     document = grade(node, CLASS, tests={"test_calc.py": DOCUMENTED, "testmesh.ini": settings})

@@ -18,7 +18,7 @@ from node import Node
 pytestmark = pytest.mark.ci
 
 HOSTILE = "<img src=x onerror=alert(1)>"
-TESTS = {calculators.MODULE: calculators.TESTS, "testmesh.ini": "[hidden]\ntest_mul = name\n"}
+TESTS = {calculators.MODULE: calculators.TESTS, "testmesh.ini": "conceal = yes\n[hidden]\ntest_mul = name\n"}
 CODE = {"code/calc.py": calculators.GOOD.encode()}
 LARGE = bytes(range(256)) * 12_000
 OUTPUTS = [{"output_type": "stream", "text": ["one\n", "two\n"]},

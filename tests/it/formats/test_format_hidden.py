@@ -16,11 +16,40 @@ def survey(tmp_path: pathlib.Path, rows: list[str], **files: str) -> formats.Sur
                           {"conceal": "yes"}, dict.fromkeys(rows, "name"))
 
 
-def test_ids_stay_the_same_without_the_key(tmp_path: pathlib.Path) -> None:
-    for options, count in ({}, 1), ({"conceal": "no"}, 0):
-        report = formats.survey(tmp_path, {"test_a.py": "def test_a(): 1\ndef test_b(): 2"}, options,
-                                {"test_b": "name"}).report
-        assert (report["modules"], len(report["warnings"])) == (["test_a.py"], count)
+@pytest.mark.parametrize("path", ["test_a.py", "checks.py"])
+def test_concealing_is_the_default_and_no_format(tmp_path: pathlib.Path, path: str) -> None:
+    files = {path: "def test_a(): 1\ndef test_b(): 'SECRET'"}
+    surveyed = formats.survey(tmp_path, files, {}, {"test_b": "name"})
+    assert (surveyed.report["modules"], surveyed.report["formats"]) == ([".hidden/" + path, path], [])
+    assert "SECRET" not in visible_text(surveyed) and surveyed.tests[path].decode() == files[path]
+    assert formats.survey(tmp_path, files, {"conceal": "no"}, {"test_b": "name"}).report["modules"] == [path]
+
+
+@pytest.mark.parametrize("head, hidden, is_refused", [
+    ("class Test:", "test_b", True), ("class Test:", "test_a", False),
+    ("class T(TestCase):", "test_b", False), ("class T(TestCase):", "test_a", True)])
+def test_a_hidden_test_before_a_visible_one_needs_a_decision(tmp_path: pathlib.Path, head: str, hidden: str,
+                                                             is_refused: bool) -> None:
+    files = {"test_a.py": head + "\n def test_b(_): 1\n def test_a(_): 2"}
+    for options in {}, {"conceal": "yes"}, {"conceal": "no"}:
+        report = formats.survey(tmp_path, files, options, {hidden: "name"}).report
+        assert ("`conceal = no`" in report.get("refusal", "")) == (is_refused and not options)
+
+
+@pytest.mark.parametrize("more", [
+    {"1.in": "1", "1.out": "1"},
+    {"pytest.ini": "[pytest]\naddopts = --doctest-modules"},
+    {"test_a.py": "def load_tests(loader, tests, pattern): return tests\n"},
+    {"test_a.py": "if __name__ == '__main__': unittest.main(buffer=True)\n"},
+    {".github/classroom/autograding.json": '{"tests": [{"name": "all", "run": "grep -q test_b test_a.py"}]}'},
+], ids=["pairs", "doctests", "load_tests", "buffered", "classroom"])
+def test_other_formats_keep_their_tests(tmp_path: pathlib.Path, more: dict[str, str]) -> None:
+    module = '">>> 1\\n1"\nimport unittest\nclass T(unittest.TestCase):\n def test_a(_): 1\n def test_b(_): 1 / 0\n'
+    files = {**more, "test_a.py": module + more.get("test_a.py", "")}
+    concealed, plain = ({name.replace(".hidden/", ""): result.outcome for name, result in formats.survey(
+        tmp_path, files, options, {"test_b": "name"}).run({"main.py": "print(1)"}).items()}
+        for options in ({}, {"conceal": "no"}))
+    assert concealed == plain != {}
 
 
 @pytest.mark.parametrize("hidden", [{}, {"test_a": "name"}], ids=len)
@@ -29,8 +58,15 @@ def test_the_key_takes_only_yes_or_no(tmp_path: pathlib.Path, hidden: dict[str, 
     assert report["refusal"] == "testmesh.ini, line 1: conceal must be yes or no"
 
 
+def read_visible(surveyed: formats.Surveyed) -> dict[str, bytes]:
+    """The Python files as a job of visible tests has them."""
+    root = surveyed.lay_out({})
+    formats.load("_job").read_vault(str(root), ["test_a.py"], "formats" in surveyed.report, ())
+    return {path: (root / path).read_bytes() for path in surveyed.tests if path.endswith(".py")}
+
+
 def visible_text(surveyed: formats.Surveyed) -> str:
-    return "".join(text.decode() for path, text in surveyed.tests.items() if path.endswith(".py"))
+    return b"".join(read_visible(surveyed).values()).decode()
 
 
 @pytest.mark.parametrize("row, is_named", [
@@ -124,8 +160,8 @@ def test_random_modules_keep_their_other_lines(tmp_path: pathlib.Path) -> None:
         encoding = chance.choice(["utf-8", "utf-8-sig", "latin-1"])
         text = f"# coding: {encoding.replace('-sig', '')}\n" + text[:chance.choice([-1, None])]
         before = text.replace("\n", chance.choice(["\n", "\r\n", "\r"])).encode(encoding)
-        left = formats.survey(tmp_path, {"test_a.py": before}, {"conceal": "yes"},
-                              dict.fromkeys(rows, "count")).tests["test_a.py"]
+        left = read_visible(formats.survey(tmp_path, {"test_a.py": before}, {"conceal": "yes"},
+                                           dict.fromkeys(rows, "count")))["test_a.py"]
         assert b"SECRET" not in left, text
         old, new = ([ast.dump(node, include_attributes=True) for node in ast.walk(ast.parse(data))
                      if getattr(node, "name", "").startswith("test") and getattr(node, "name", "") not in rows]

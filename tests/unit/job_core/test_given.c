@@ -250,6 +250,25 @@ static void what_ends_a_process_costs_one_test(void **unused)
     over();
 }
 
+static void a_replay_that_ends_a_process_costs_no_test(void **unused)
+{
+    (void)unused;
+    begin_module();
+    collected("test_a");
+    turn(0, 3);
+    turn(0, 3);
+    assert_true(goes_on_after((struct job_end){.late_ms = 30000, .wait_status = SIGKILL}));
+    assert_int_equal(verdict.replayed, 2);
+    process_begins();
+    ran(0, RECORD_PASSED);
+    assert_int_equal(verdict.replayed, 0);
+    ended();
+    assert_false(goes_on_after((struct job_end){0}));
+    judged();
+    came_to("test_a", 1, 0);
+    over();
+}
+
 static void a_test_over_its_time_has_failed(void **unused)
 {
     (void)unused;
@@ -537,6 +556,7 @@ int main(void)
         cmocka_unit_test(tests_are_summed_up_by_function),
         cmocka_unit_test(a_module_that_is_not_imported_fails_in_each_function),
         cmocka_unit_test(what_ends_a_process_costs_one_test),
+        cmocka_unit_test(a_replay_that_ends_a_process_costs_no_test),
         cmocka_unit_test(a_test_over_its_time_has_failed),
         cmocka_unit_test(ends_of_the_whole_module_are_no_tests_fault),
         cmocka_unit_test(a_module_that_dies_while_it_is_imported_ends),
