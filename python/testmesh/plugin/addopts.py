@@ -1,11 +1,13 @@
-"""Keeps the secrets in PYTEST_ADDOPTS out of the request, which the mesh stores. remote.py calls split(). No I/O.
+"""Keeps the secrets in pytest's options out of the request, which the mesh stores. remote.py calls split().
 
-An option that contains a secret is sent in a secret variable named PYTEST_ADDOPTS instead. The secret itself becomes a
-further secret variable, so that the mesh also masks it where it appears alone.
+An option of the command line or of PYTEST_ADDOPTS that contains a secret is sent in a secret variable named
+PYTEST_ADDOPTS instead. The secret itself becomes a further secret variable, so that the mesh also masks it where it
+appears alone.
 """
 
 from __future__ import annotations
 
+import os
 import re
 import shlex
 from typing import Iterator, Mapping
@@ -29,22 +31,32 @@ def find_secrets(name: str, value: str, known: list[str]) -> Iterator[str]:
     yield from (secret for secret in known if len(secret) >= MASK_MIN and secret in value)
 
 
-def split(arguments: list[Argument], secrets: Mapping[str, str],
+def names_file(value: Argument) -> bool:
+    """Whether the text after an option is a test to run or the path of a key file, which the mesh must translate."""
+    path = "".join(value.values).partition("::")[0]
+    return (not value.name or os.path.isabs(path)) and os.path.exists(path)
+
+
+def split(arguments: list[Argument], added: list[Argument], secrets: Mapping[str, str],
           environ: Mapping[str, str]) -> tuple[list[Argument], dict[str, str]]:
     """Returns the arguments that must not be stored, and the secret variables that carry them instead.
 
-    `secrets` are the variables of --mesh-env. If PYTEST_ADDOPTS is one of them, all its options are secret."""
+    `added` are those of the `arguments` that come from PYTEST_ADDOPTS, and `secrets` are the variables of --mesh-env.
+    If PYTEST_ADDOPTS is one of them, all its options are secret."""
     known = [*secrets.values(), *(value for name, value in environ.items() if SECRET_NAME.search(name))]
     is_all_secret = secrets.get(VARIABLE) == environ.get(VARIABLE, "")
     hidden: list[Argument] = []
     found: list[str] = []
-    for argument, following in zip(arguments, [*arguments[1:], Argument("-", "", [])]):
+    # Backwards: pytest reads the variable first, so the earlier uses of a hidden option must move with it.
+    for argument, following in reversed(list(zip(arguments, [*arguments[1:], Argument("-", "", [])]))):
         # The value of an unknown option looks like a path.
         option = [argument] if argument.is_known or argument.values or following.name else [argument, following]
-        values = [secret for value in option[-1].values for secret in find_secrets(argument.name, value, known)]
-        if argument.name and (values or is_all_secret):
-            hidden += option
-            found += values
+        values = [] if names_file(option[-1]) else [
+            secret for value in option[-1].values for secret in find_secrets(argument.name, value, known)]
+        if argument.name and (values or any(argument.name == later.name for later in hidden)
+                              or (is_all_secret and any(argument is each for each in added))):
+            hidden[:0] = option
+            found[:0] = values
     if not hidden and not is_all_secret:
         return [], {}
     text = shlex.join(text for argument in hidden for text in argument.to_argv())

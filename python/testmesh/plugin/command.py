@@ -119,10 +119,11 @@ class Command:
         return [arg.name for arg in self.settings + self.typed
                 if not arg.is_known and not arg.name.startswith("--mesh")]
 
-    def read_addopts(self, text: str) -> list[Argument]:
-        """Returns the items of `typed` that come from `text`, the value of PYTEST_ADDOPTS, and are to be forwarded.
-        Call read() first."""
-        return without(self.typed[:len(list(self._split(shlex.split(text))))], self._is_local)
+    def list_typed(self, addopts: str | None = None) -> list[Argument]:
+        """Returns the items of `typed` that are to be forwarded; with `addopts`, the value of PYTEST_ADDOPTS, only
+        those that come from it. Call read() first."""
+        count = None if addopts is None else len(list(self._split(shlex.split(addopts))))
+        return without(self.typed[:count], self._is_local)
 
     def read(self) -> None:
         """Fills `settings` and `typed`. They lack the options that plugins have added, which do so on the mesh too."""

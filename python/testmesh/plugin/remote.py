@@ -43,8 +43,8 @@ class Remote:
         self.stops_itself = request.is_plain_run(config) and not ordering.failed
         self.options: dict[str, Any] = {}  # override those of request.make_options()
         self.secrets = request.read_secrets(config.option.mesh_env)
-        added = command.read_addopts(node.environ.get(addopts.VARIABLE, ""))
-        command.hidden, carriers = addopts.split(added, self.secrets, node.environ)
+        added = command.list_typed(node.environ.get(addopts.VARIABLE, ""))
+        command.hidden, carriers = addopts.split(command.list_typed(), added, self.secrets, node.environ)
         self.secrets.update(carriers)
         self.translator = Translator(PROJECT, str(self.layout.top), self.layout.files)
         self.evaluation = Evaluation(config, node, self.layout.files, self.secrets)
@@ -83,7 +83,7 @@ class Remote:
         self.summary.details += layout.details
         notices.warn_of_names(layout, self.summary)
         if self.secrets and not self.node.is_private:
-            source = addopts.VARIABLE if not self.config.option.mesh_env else "--mesh-env"
+            source = "--mesh-env" if self.config.option.mesh_env else "secret options"
             self.summary.notes.append(f"warning: the values of {source} went to {self.node.name} without TLS")
         self.early.reset()
         paths = [layout.name(layout.root / path) for path in ordering.paths()]

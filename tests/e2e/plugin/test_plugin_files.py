@@ -182,6 +182,19 @@ def test_messages_for_names_output_breakpoints_and_secret_options(node, caller, 
     assert SECRET not in stored[0].read_text() + done.stdout
 
 
+@pytest.mark.parametrize("mode", ["mirror", "detect"])
+def test_a_password_on_the_command_line_is_masked(node, caller, tmp_path, mode):
+    write(tmp_path, {
+        "conftest.py": "def pytest_addoption(parser):\n    parser.addoption('--db-password')\n",
+        "test_a.py": "def test_it(pytestconfig):\n    word = pytestconfig.option.db_password\n"
+                     "    raise ValueError(word, len(word))\n"})
+    done = caller.run(tmp_path, f"--mesh={node.address}", f"--mesh-mode={mode}", "test_a.py", "--db-password", SECRET)
+    assert f"ValueError: ('***', {len(SECRET)})" in done.stdout, done.stdout + done.stderr
+    id = json.loads((tmp_path / ".pytest_cache/v/testmesh/sent").read_text())["evaluation"]
+    stored = node.wait_until(lambda: list(Path(node.data).glob(f"evals/*/{id}.*.json")), "the document's file")
+    assert SECRET not in stored[0].read_text() + done.stdout
+
+
 def test_projects_are_counted_by_their_folders(node, caller, tmp_path):
     before = node.get_json("/stats")["all"]["projects"]
     for name in ("billing", "shop"):

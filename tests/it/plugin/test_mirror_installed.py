@@ -127,6 +127,19 @@ def test_installed_copies_of_ignored_files_stay_here(here: Machine) -> None:
     assert here.packages.withheld_files() == [FOLDER + "/site/shop/secrets.py"]
 
 
+@pytest.mark.parametrize("is_loaded", [False, True])
+def test_the_copy_of_an_ignored_module_is_sent_only_with_a_loaded_package(
+        here: Machine, monkeypatch: pytest.MonkeyPatch, is_loaded: bool) -> None:
+    files = {"shop/__init__.py": "", "shop/_version.py": "", "shop/helpers.py": "", "scratch.py": ""}
+    write(here.top / "src", {**files, ".gitignore": "_version.py\nhelpers.py\nscratch.py\n"})
+    here.add("shop", {**files, **from_folder(here.top)})
+    if is_loaded:
+        monkeypatch.setitem(sys.modules, "shop", sys)
+    here.describe()
+    unsent = {name for name in files if "site/" + name not in here.sent}
+    assert unsent == ({"scratch.py"} if is_loaded else {"scratch.py", "shop/helpers.py"})
+
+
 def test_unsuitable_code_is_left_out_unless_it_was_imported(here: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
     here.add("fast", {"acme/fast.abi3.so": "\0GLIBC_2.4\0GLIBC_2.38\0"}, tag="cp39-abi3-linux_x86_64")
     here.describe()

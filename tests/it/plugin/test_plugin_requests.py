@@ -54,11 +54,23 @@ def test_a_file_is_read_again_unless_its_ctime_is_old_and_equal(tmp_path, monkey
 def test_options_with_secrets(words, secrets, environ):
     harmless = [Argument("-k", "", ["token or password"]), Argument("--no-auth", "", []), Argument("", "", ["tests"])]
     text = " ".join(text for word in words for text in word.to_argv())
-    assert addopts.split(harmless, secrets, environ) == ([], {})
-    assert addopts.split(harmless + words, secrets, environ) == (
+    assert addopts.split(harmless, [], secrets, environ) == ([], {})
+    assert addopts.split(harmless + words, [], secrets, environ) == (
         words, {"PYTEST_ADDOPTS": text, "TESTMESH_MASKED_0": SECRET})
 
 
 def test_all_options_are_secret_if_the_variable_is():
     words, variables = [Argument("--login", "", ["me"])], {"PYTEST_ADDOPTS": "--mesh --login me"}
-    assert addopts.split(words, variables, variables) == (words, {"PYTEST_ADDOPTS": "--login me"})
+    assert addopts.split([*words, Argument("-k", "", ["a"])], words, variables, variables) == (
+        words, {"PYTEST_ADDOPTS": "--login me"})
+
+
+def test_a_secret_option_keeps_its_precedence():
+    words = [Argument("--db", "", ["sqlite://"]), Argument("--db", "", [f"postgres://me:{SECRET}@db"])]
+    assert addopts.split(words, [], {}, {})[0] == words
+
+
+def test_paths_after_options_that_sound_secret_stay_on_the_command_line():
+    words = [Argument("--ssh-key", "", [__file__]), Argument("--no-auth", "", [], is_known=False),
+             Argument("", "", [os.path.relpath(__file__) + "::test_it"])]
+    assert addopts.split(words, [], {}, {}) == ([], {})

@@ -24,6 +24,7 @@ from testmesh.plugin.mirror.loaded import LIBRARY, is_loadable
 SIZE_MAX = 200 << 20  # bytes of one package
 FILE_MAX = 64 << 20  # the default of a node's --archive-file-size
 SOURCE_FOLDERS = ("", "lib/", "python/", "src/")
+VERSION_MODULE = re.compile(r"/_*version_*\.py\Z")
 # These metadata files are not sent as they are: they describe the installation, with its URLs, paths and times.
 PRIVATE_METADATA = ("direct_url.json", "provenance_url.json", "uv_cache.json", "uv_build.json", "installed-files.txt",
                     "RECORD")
@@ -38,6 +39,15 @@ def expand(folder: Path, name: str) -> Iterator[tuple[str, str]]:
     for each in tree.walk(str(folder), name) if (folder / name).is_dir() else [name]:
         if (folder / each).is_file():
             yield each.replace(os.sep, "/"), os.path.realpath(folder / each)
+
+
+def is_needed_code(name: str) -> bool:
+    """Whether a file of site-packages is sent even if git ignores its original. A package that only a child process
+    imports still needs its compiled code and the module with its version."""
+    if sensitive.is_like_settings(name) or not is_loadable(name):
+        return False
+    is_loaded = name.partition("/")[0].removesuffix(".py") in sys.modules
+    return is_loaded or not name.endswith(".py") or bool(VERSION_MODULE.search(name))
 
 
 def newest_glibc(path: str) -> int:
@@ -93,7 +103,7 @@ class Contents:
         source, top = self.source, self.layout.top
         if source and not source.is_dir():  # tox installs an archive that it has made in the project
             source = top if source.is_relative_to(top) else None
-        copies = [name for name in self.site if sensitive.is_like_settings(name) or not is_loadable(name)]
+        copies = [name for name in self.site if not is_needed_code(name)]
         if not source or self.package.origin is Origin.SYSTEM:
             return
         originals = {name: folder + name for name in copies for folder in SOURCE_FOLDERS
