@@ -8,6 +8,7 @@ testmesh_room(cli_core
         controls.c
         events.c
         failure_text.c
+        gitignore.c
         grid.c
         grid_text.c
         labels.c
@@ -33,6 +34,7 @@ testmesh_room(cli
     SOURCES
         assignment_text.c
         changed_marks.c
+        checkout.c
         child_nodes.c
         cli.c
         client.c
@@ -79,6 +81,7 @@ testmesh_room(cli
         lone_module.c
         namesakes.c
         leave.c
+        outline.c
         pack.c
         repositories.c
         resolve.c
@@ -90,5 +93,5 @@ testmesh_room(cli
         unpack.c
         withheld.c
         worksheet.c
-    USES cli_core PkgConfig::CURL PkgConfig::ZIP)
+    USES cli_core PkgConfig::CURL PkgConfig::GIT2 PkgConfig::ZIP)
 testmesh_embed(cli secrets_txt ${PROJECT_SOURCE_DIR}/python/testmesh/plugin/secrets.txt)

@@ -23,6 +23,8 @@ struct walk {
     struct pack *pack;
     zip_t *zip;
     struct err *err;
+    struct withheld *withheld; /* borrowed; or NULL */
+    size_t kept_back;          /* entries that were omitted or withheld */
     bool is_tests; /* settings in their folder go to the top */
 };
 
@@ -74,19 +76,34 @@ static bool is_omitted(const struct pack *self, const char *path)
     return false;
 }
 
+static bool is_venv(const char *path)
+{
+    owned_mem char *mark = mem_printf("%s/" SKIP_VENV_MARK, path);
+    return file_exists(mark);
+}
+
+bool pack_skips(const char *path, mode_t mode)
+{
+    return !(S_ISDIR(mode) || S_ISREG(mode) || S_ISLNK(mode)) ||
+           skip_entry(strrchr(path, '/') + 1, S_ISDIR(mode)) || (S_ISDIR(mode) && is_venv(path));
+}
+
 static int add_entry(struct walk *self, const char *path, const char *name, unsigned depth)
 {
     struct stat stat;
     if (is_omitted(self->pack, path)) {
         self->pack->omitted++;
+        self->kept_back++;
         return 0;
     }
     if (lstat(path, &stat) != 0)
         return err_set(self->err, ERR_IO, "stat %.300s: %m", path);
-    const char *base = strrchr(path, '/') + 1;
-    bool known = S_ISDIR(stat.st_mode) || S_ISREG(stat.st_mode) || S_ISLNK(stat.st_mode);
-    if (!known || skip_entry(base, S_ISDIR(stat.st_mode))) {
+    if (pack_skips(path, stat.st_mode)) {
         self->pack->skipped++;
+        return 0;
+    }
+    if (withheld_take(self->withheld, path, stat.st_mode)) {
+        self->kept_back++;
         return 0;
     }
     if (self->pack->files >= PACK_ENTRIES_MAX)
@@ -94,17 +111,9 @@ static int add_entry(struct walk *self, const char *path, const char *name, unsi
                        PACK_ENTRIES_MAX);
     if (S_ISDIR(stat.st_mode))
         return add_folder(self, path, name, depth + 1);
-    if (withheld_take(self->pack->withheld, path, S_ISLNK(stat.st_mode)))
-        return 0;
     if (S_ISLNK(stat.st_mode))
         return add_link(self, path, name, stat.st_mode);
     return add_file(self, path, name, stat.st_mode);
-}
-
-static bool is_venv(const char *path)
-{
-    owned_mem char *mark = mem_printf("%s/" SKIP_VENV_MARK, path);
-    return file_exists(mark);
 }
 
 static int no_dots(const struct dirent *entry)
@@ -128,11 +137,7 @@ static int add_folder(struct walk *self, const char *path, const char *name, uns
     if (depth > PACK_DEPTH_MAX)
         return err_set(self->err, ERR_TOO_LARGE,
                        "%.300s: folders are nested more than %d levels deep", path, PACK_DEPTH_MAX);
-    if (depth > 0 && is_venv(path)) {
-        self->pack->skipped++;
-        return 0;
-    }
-    const struct pack before = *self->pack;
+    size_t files_before = self->pack->files, kept_back_before = self->kept_back;
     zip_int64_t index = *name != '\0' ? zip_dir_add(self->zip, name, 0) : 0;
     if (index < 0)
         return zip_trouble(self, name);
@@ -141,6 +146,7 @@ static int add_folder(struct walk *self, const char *path, const char *name, uns
     if (count < 0)
         return err_set(self->err, ERR_IO, "read the folder %.300s: %m", path);
     int rc = 0;
+    withheld_enter(self->withheld, path);
     for (int i = 0; i < count; i++) {
         owned_mem char *below = mem_printf("%s/%s", path, entries[i]->d_name);
         bool is_at_top = *name == '\0' || goes_to_top(self, entries[i]->d_name, depth);
@@ -151,7 +157,8 @@ static int add_folder(struct walk *self, const char *path, const char *name, uns
         free(entries[i]);
     }
     free(entries);
-    bool is_emptied = self->pack->omitted > before.omitted && self->pack->files == before.files;
+    bool is_emptied = self->kept_back > kept_back_before && self->pack->files == files_before;
+    withheld_leave(self->withheld, path, is_emptied);
     if (rc == 0 && *name != '\0' && is_emptied && zip_delete(self->zip, (zip_uint64_t)index) != 0)
         return zip_trouble(self, name);
     return rc;
@@ -264,7 +271,7 @@ static int begin(struct walk *self, struct pack *pack, struct err *err)
 {
     int code = 0;
     *self = (struct walk){.pack = pack, .err = err};
-    *pack = (struct pack){.omit = pack->omit, .withheld = pack->withheld,
+    *pack = (struct pack){.omit = pack->omit, .withhold = pack->withhold,
                           .path = pack_new_file("", 0, err)};
     if (pack->path == NULL)
         return err->code;
@@ -286,12 +293,35 @@ static int end(struct walk *self, int rc, const char *first)
     return rc;
 }
 
+/* Only lists the files; libzip reads them in end(). */
+static int walk_folders(struct walk *self, struct pack *pack, struct withheld *withheld,
+                        char *const *folders, size_t count, struct err *err)
+{
+    int rc = begin(self, pack, err);
+    self->withheld = withheld;
+    for (size_t i = 0; i < count && rc == 0; i++)
+        rc = add_top(self, folders[i]);
+    return rc;
+}
+
 int pack_folders(struct pack *self, char *const *folders, size_t count, struct err *err)
 {
     struct walk walk;
-    int rc = begin(&walk, self, err);
-    for (size_t i = 0; i < count && rc == 0; i++)
-        rc = add_top(&walk, folders[i]);
+    struct withheld *withheld = self->withhold != NULL ? withheld_new(self->withhold) : NULL;
+    bool walks_again = false;
+    int rc = walk_folders(&walk, self, withheld, folders, count, err);
+    if (rc == 0)
+        rc = withheld_review(withheld, folders, count, &walks_again, err);
+    if (walks_again) {
+        zip_discard(walk.zip);
+        unlink(self->path);
+        free(self->path);
+        rc = walk_folders(&walk, self, withheld, folders, count, err);
+    }
+    owned_buf line = BUF_INIT;
+    withheld_put(withheld, &line);
+    withheld_free(withheld);
+    fputs(buf_str(&line), stderr);
     return end(&walk, rc, folders[0]);
 }
 

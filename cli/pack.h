@@ -8,18 +8,20 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #define PACK_ENTRIES_MAX 200000
 #define PACK_DEPTH_MAX   64
 
-struct withheld;
+struct withheld_spec;
 
 struct pack {
     /* Set by the caller before packing, and borrowed: real paths that are left out where they lie
      * inside a folder, with the folders that they leave empty. NULL: none. */
     const struct opt_list *omit;
-    struct withheld *withheld; /* likewise set by the caller, and borrowed; or NULL */
-    size_t omitted; /* entries that were left out for that reason */
+    /* Likewise, for pack_folders(). NULL sends ignored files and secrets too. */
+    const struct withheld_spec *withhold;
+    size_t omitted; /* entries that were left out because of `omit` */
     char *path; /* of the zip, a temporary file */
     size_t files;
     size_t skipped; /* entries that are no part of a project, or can be in no zip */
@@ -28,7 +30,8 @@ struct pack {
 
 /* Zips each folder under its own name (the second of two with one name becomes "name-2"). Symbolic
  * links stay links; version control, virtual environments and caches are left out. The file lies in
- * $TMPDIR until pack_fini(). Errors: ERR_NOT_FOUND, ERR_INVALID (no folder), ERR_TOO_LARGE, ERR_IO.
+ * $TMPDIR until pack_fini(). One line on stderr names what `withhold` has kept back.
+ * Errors: ERR_NOT_FOUND, ERR_INVALID (no folder), ERR_TOO_LARGE, ERR_IO.
  */
 int pack_folders(struct pack *self, char *const *folders, size_t count,
                  struct err *err) ERR_CHECKED;
@@ -46,6 +49,9 @@ int pack_parts(struct pack *self, const struct opt_list *paths, bool is_content,
                struct err *err) ERR_CHECKED;
 
 bool pack_is_folder(const char *path);
+
+/* Whether an entry of a folder is never sent, such as a cache. `mode` is from lstat(). */
+bool pack_skips(const char *path, mode_t mode);
 
 /* Whether pack_tests() keeps the name of this folder (a real path), and moves its settings up. */
 bool pack_is_called_tests(const char *folder);

@@ -89,7 +89,7 @@ int unpack_find(struct unpack *self, const char *path, const struct unpack_spec 
     owned_mem char *name = project_name_of(real);
     if (!S_ISDIR(stat_.st_mode))
         return run_intake(self, real, name, spec, err);
-    owned_pack pack = {.omit = spec->omit};
+    owned_pack pack = {.omit = spec->omit, .withhold = spec->withhold};
     int rc = pack_folders(&pack, &real, 1, err);
     if (rc == ERR_INVALID) { /* an empty folder is no error; it has no projects */
         self->found = json_object();

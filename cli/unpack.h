@@ -16,11 +16,14 @@ struct unpack {
     json_t *found;
 };
 
+struct withheld_spec;
+
 struct unpack_spec {
     const char *layout;          /* auto, one or class */
     bool is_tests;               /* the upload is an instructor's tests */
     bool has_tests;              /* the upload is submissions that get an instructor's tests */
     const struct opt_list *omit; /* paths to leave out when a folder is zipped */
+    const struct withheld_spec *withhold; /* as in struct pack */
 };
 
 /* Finds the projects in a zip, or in a folder as it would be uploaded. On success `self->found` has

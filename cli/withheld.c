@@ -1,6 +1,7 @@
 #include "cli/withheld.h"
 
-#include "cli/local.h"
+#include "cli/checkout.h"
+#include "cli/outline.h"
 #include "cli/text.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -8,29 +9,44 @@
 #include "proto/base/str.h"
 
 #include <assert.h>
+#include <dirent.h>
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <regex.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-#define GIT_MS         60000
-#define LISTING_MAX    ((size_t)256 << 20) /* bytes */
 #define KEY_HEAD_BYTES 1024
-#define NAMES_SHOWN    10
-#define NAME_SHOWN     200 /* bytes */
+#define NAMES_SHOWN    80 /* bytes */
 
 extern const unsigned char secrets_txt[];
 
+enum scope {
+    SCOPE_PROJECT, /* ignored files and secrets stay */
+    SCOPE_SECRETS, /* only secrets */
+    SCOPE_TOP,     /* only hidden secrets at the top, which belong to no student */
+    SCOPE_NOTHING,
+};
+
+/* A folder of the walk. */
+struct level {
+    struct checkout *checkout;
+    bool owns_checkout;
+    bool is_ignored, is_secret;
+    size_t pattern_count, name_count; /* before it was entered */
+};
+
 struct withheld {
-    size_t top_len; /* of the folder's real path */
-    const struct opt_list *included;
-    struct buf listing;   /* git's output */
-    const char **tracked; /* its names, sorted */
-    size_t tracked_count, tracked_capacity;
+    const struct withheld_spec *spec;
+    struct opt_list included; /* without "./" in front and "/" behind */
+    enum scope scope;
+    size_t strip; /* the length of the top's path, with a final slash */
+    struct level *levels;
+    size_t depth, capacity;
     regex_t store, template, key_file, key;
-    struct opt_list names;
+    struct opt_list names; /* relative to the top; a folder's ends in a slash */
 };
 
 /* `is_whole`: the expression must match the whole text. */
@@ -51,24 +67,16 @@ static bool matches(const regex_t *pattern, const char *text)
     return regexec(pattern, text, 0, NULL, 0) == 0;
 }
 
-struct withheld *withheld_new(const char *folder, const struct opt_list *included)
+struct withheld *withheld_new(const struct withheld_spec *spec)
 {
-    owned_mem char *top = realpath(folder, NULL);
-    owned_buf listing = BUF_INIT;
-    /* In a git hook, these variables would make every folder the top of the hook's repository. */
-    const char *const argv[] = {"env", "-u", "GIT_DIR",  "-u", "GIT_INDEX_FILE",       "git",
-                                "-C",  top,  "ls-files", "-z", "--recurse-submodules", NULL};
-    const struct local_run git = {.argv = argv, .timeout_ms = GIT_MS, .output_max = LISTING_MAX};
-    struct err err = ERR_INIT;
-    if (top == NULL || local_run(&git, &listing, &err) != 0 || listing.len == 0)
-        return NULL;
     struct withheld *self = mem_new(sizeof *self);
-    *self = (struct withheld){.top_len = strlen(top), .included = included, .listing = listing};
-    listing = (struct buf)BUF_INIT;
-    const char *names = buf_str(&self->listing);
-    for (size_t at = 0; at < self->listing.len; at += strlen(names + at) + 1)
-        array_append(self->tracked, self->tracked_count, self->tracked_capacity, names + at);
-    qsort((void *)self->tracked, self->tracked_count, sizeof *self->tracked, str_compare_items);
+    *self = (struct withheld){.spec = spec};
+    for (size_t i = 0; i < spec->included->count; i++) {
+        const char *given = spec->included->items[i];
+        given += str_starts_with(given, "./") ? 2 : 0;
+        owned_mem char *pattern = mem_strndup(given, strlen(given) - str_ends_with(given, "/"));
+        opt_list_add(&self->included, pattern);
+    }
     compile_row(&self->store, "store", true, REG_ICASE);
     compile_row(&self->template, "template", true, 0);
     compile_row(&self->key_file, "key-file", true, 0);
@@ -76,13 +84,10 @@ struct withheld *withheld_new(const char *folder, const struct opt_list *include
     return self;
 }
 
-static bool is_in_store(const struct withheld *self, const char *name)
+static bool is_store(const struct withheld *self, const char *path)
 {
-    owned_mem char *copy = mem_strdup(name);
-    for (char *rest = copy, *part; (part = strsep(&rest, "/")) != NULL;)
-        if (matches(&self->store, part) && !matches(&self->template, part))
-            return true;
-    return false;
+    const char *name = path_base_name(path);
+    return matches(&self->store, name) && !matches(&self->template, name);
 }
 
 static bool is_private_key(const struct withheld *self, const char *path)
@@ -97,37 +102,184 @@ static bool is_private_key(const struct withheld *self, const char *path)
     return matches(&self->key, head);
 }
 
-bool withheld_take(struct withheld *self, const char *path, bool is_link)
+static size_t count_slashes(const char *text)
 {
-    const char *name = self != NULL ? path + self->top_len + 1 : NULL;
-    if (name == NULL || bsearch((const void *)&name, (const void *)self->tracked,
-                                self->tracked_count, sizeof *self->tracked, str_compare_items))
-        return false;
-    for (size_t i = 0; i < self->included->count; i++) {
-        const char *pattern = self->included->items[i];
-        if (fnmatch(pattern + (str_starts_with(pattern, "./") ? 2 : 0), name,
-                    FNM_LEADING_DIR | FNM_PATHNAME) == 0)
-            return false;
+    size_t count = 0;
+    for (; *text != '\0'; text++)
+        count += *text == '/';
+    return count;
+}
+
+/* Whether a pattern matches `name` or a folder above it; for a folder, also if it may match below.
+ */
+static bool is_included(const struct withheld *self, const char *name, bool is_folder)
+{
+    for (size_t i = 0; i < self->included.count; i++) {
+        owned_mem char *pattern = mem_strdup(self->included.items[i]);
+        while (is_folder && count_slashes(pattern) > count_slashes(name))
+            *strrchr(pattern, '/') = '\0';
+        if (fnmatch(pattern, name, FNM_LEADING_DIR | FNM_PATHNAME) == 0)
+            return true;
     }
-    if (!is_in_store(self, name) && (is_link || !is_private_key(self, path)))
-        return false;
+    return false;
+}
+
+/* Judges an entry of the current folder by its path, as if git did not track it. */
+static struct level judge(const struct withheld *self, const char *path, bool is_folder)
+{
+    const struct level *parent = &self->levels[self->depth - 1];
+    return (struct level){
+        .checkout = parent->checkout,
+        .is_ignored =
+            self->scope == SCOPE_PROJECT &&
+            (parent->is_ignored || gitignore_matches(&parent->checkout->ignored, path, is_folder)),
+        .is_secret = parent->is_secret || is_store(self, path)};
+}
+
+void withheld_enter(struct withheld *self, const char *folder)
+{
+    if (self == NULL)
+        return;
+    struct level level = {0};
+    struct checkout *own = NULL;
+    if (self->depth == 0) {
+        self->strip = strlen(folder) + 1;
+        own = checkout_find(folder);
+    } else {
+        /* A submodule or a nested repository has its own rules, unless only --include leads here.
+         */
+        level = judge(self, folder, true);
+        if (self->scope < SCOPE_TOP &&
+            (!(level.is_ignored || level.is_secret) || checkout_tracks(level.checkout, folder)))
+            own = checkout_open(folder);
+    }
+    if (own != NULL)
+        level =
+            (struct level){.checkout = own, .owns_checkout = true, .is_secret = level.is_secret};
+    level.pattern_count = level.checkout->ignored.count;
+    level.name_count = self->names.count;
+    if (self->scope == SCOPE_PROJECT)
+        checkout_enter(level.checkout, folder);
+    array_append(self->levels, self->depth, self->capacity, level);
+}
+
+static void remember(struct withheld *self, const char *path, bool is_folder)
+{
+    owned_mem char *name = mem_printf("%s%s", path + self->strip, is_folder ? "/" : "");
     opt_list_add(&self->names, name);
+}
+
+void withheld_leave(struct withheld *self, const char *folder, bool is_emptied)
+{
+    if (self == NULL)
+        return;
+    const struct level *level = &self->levels[--self->depth];
+    gitignore_truncate(&level->checkout->ignored, level->pattern_count);
+    if (level->owns_checkout)
+        checkout_free(level->checkout);
+    if (self->depth == 0 || !is_emptied || self->names.count == level->name_count)
+        return;
+    while (self->names.count > level->name_count)
+        free(self->names.items[--self->names.count]);
+    remember(self, folder, true);
+}
+
+static bool is_empty_folder(const char *path)
+{
+    DIR *listing = opendir(path);
+    if (listing == NULL)
+        return false;
+    const struct dirent *entry;
+    while ((entry = readdir(listing)) != NULL && !path_is_below(entry->d_name))
+        continue;
+    closedir(listing);
+    return entry == NULL;
+}
+
+bool withheld_take(struct withheld *self, const char *path, mode_t mode)
+{
+    if (self == NULL || self->scope == SCOPE_NOTHING)
+        return false;
+    const char *name = path + self->strip;
+    if ((self->scope == SCOPE_TOP && name[0] != '.') ||
+        checkout_tracks(self->levels[self->depth - 1].checkout, path) ||
+        is_included(self, name, S_ISDIR(mode)))
+        return false;
+    const struct level entry = judge(self, path, S_ISDIR(mode));
+    if (!entry.is_ignored && !entry.is_secret && !(S_ISREG(mode) && is_private_key(self, path)))
+        return false;
+    if (S_ISDIR(mode) && is_empty_folder(path)) /* it reveals nothing, and tests may write there */
+        return false;
+    remember(self, path, S_ISDIR(mode));
     return true;
 }
 
-void withheld_put(const struct withheld *self, struct buf *out)
+/* Whether the checkout around `folder` tracks a file of one of its projects. */
+static bool tracks_a_project(const char *folder, const json_t *projects)
+{
+    owned_mem char *top = realpath(folder, NULL);
+    if (top == NULL)
+        return false;
+    struct checkout *checkout = checkout_find(top);
+    bool found = false;
+    for (size_t i = 0; i < json_array_size(projects) && !found; i++) {
+        const char *root = json_in_str(json_array_get(projects, i), "folder", "");
+        owned_mem char *path = mem_printf("%s%s", top, root + strcspn(root, "/"));
+        found = checkout_tracks(checkout, path);
+    }
+    checkout_free(checkout);
+    return found;
+}
+
+int withheld_review(struct withheld *self, char *const *folders, size_t count, bool *walks_again,
+                    struct err *err)
+{
+    *walks_again = false;
+    if (self == NULL || self->names.count == 0 || self->spec->is_one)
+        return 0;
+    owned_json *projects = outline_projects(folders, count, err);
+    if (projects == NULL)
+        return err->code;
+    bool is_several = json_array_size(projects) > 1;
+    bool is_download = json_object_get(json_array_get(projects, 0), "platform") != NULL;
+    if (!is_several && !is_download && !self->spec->is_of_several)
+        return 0;
+    if (count == 1 && tracks_a_project(folders[0], projects))
+        self->scope = SCOPE_SECRETS;
+    else
+        self->scope = count == 1 && is_several ? SCOPE_TOP : SCOPE_NOTHING;
+    opt_list_fini(&self->names);
+    *walks_again = true;
+    return 0;
+}
+
+/* Upper levels come first, so that one crowded folder cannot fill the line. */
+static int by_depth(const void *a, const void *b)
+{
+    const char *left = *(char *const *)a, *right = *(char *const *)b;
+    size_t left_depth = count_slashes(left) - str_ends_with(left, "/");
+    size_t right_depth = count_slashes(right) - str_ends_with(right, "/");
+    return left_depth == right_depth ? strcmp(left, right) : left_depth < right_depth ? -1 : 1;
+}
+
+void withheld_put(struct withheld *self, struct buf *out)
 {
     if (self == NULL || self->names.count == 0)
         return;
-    buf_puts(out,
-             "testmesh: not sent, because git does not track them and they look like secrets: ");
-    for (size_t i = 0; i < self->names.count && i < NAMES_SHOWN; i++) {
-        buf_puts(out, i > 0 ? ", " : "");
-        text_safe(self->names.items[i], NAME_SHOWN, out);
+    qsort((void *)self->names.items, self->names.count, sizeof *self->names.items, by_depth);
+    size_t max = self->spec->names_all ? SIZE_MAX : NAMES_SHOWN, shown = 0;
+    owned_buf list = BUF_INIT;
+    for (; shown < self->names.count; shown++) {
+        const char *name = self->names.items[shown];
+        if (shown > 0 && list.len + strlen(name) > max)
+            break;
+        buf_puts(&list, shown > 0 ? ", " : "");
+        text_safe(name, max, &list);
     }
-    if (self->names.count > NAMES_SHOWN)
-        buf_printf(out, " and %zu more", self->names.count - NAMES_SHOWN);
-    buf_puts(out, "; --include sends one\n");
+    if (shown < self->names.count)
+        buf_printf(&list, " and %zu more", self->names.count - shown);
+    buf_printf(out, "testmesh: not sent (ignored or secret): %s; --include NAME sends one\n",
+               buf_str(&list));
 }
 
 void withheld_free(struct withheld *self_owned)
@@ -139,7 +291,7 @@ void withheld_free(struct withheld *self_owned)
     regfree(&self_owned->key_file);
     regfree(&self_owned->key);
     opt_list_fini(&self_owned->names);
-    free((void *)self_owned->tracked);
-    buf_fini(&self_owned->listing);
+    opt_list_fini(&self_owned->included);
+    free(self_owned->levels);
     free(self_owned);
 }

@@ -6,6 +6,7 @@
 #include "cli/text.h"
 #include "cli/unpack.h"
 #include "cli/verb.h"
+#include "cli/withheld.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/setting.h"
@@ -26,6 +27,7 @@ struct inspect_options {
     char *tests;
     char *python;
     int layout;
+    struct opt_list included;
     bool all;
 };
 
@@ -48,10 +50,12 @@ static const struct opt_row rows[] = {
      .fallback = "auto",
      .help = "Whether the folders are parts of one project or a class with one project each",
      .offset = offsetof(struct inspect_options, layout)},
+    WITHHELD_INCLUDE_ROW(struct inspect_options),
     {.flag = "all",
      .short_flag = 'a',
      .type = OPT_BOOL,
-     .help = "Show the details of each project of a class, and list every module",
+     .help = "Show the details of each project of a class, and list every module and every file "
+             "that is not sent",
      .offset = offsetof(struct inspect_options, all)},
     VERB_JSON_ROW(struct inspect_options, "Print one JSON object per project, with all details"),
 };
@@ -488,7 +492,13 @@ static int unpack_all(struct inspection *self, const struct opt_list *operands, 
                          err) != 0 ||
          add_named_tests(self, upload.tests, err) != 0))
         return err->code;
-    const struct unpack_spec spec = {.layout = layouts[options->layout],
+    const char *layout = layouts[options->layout];
+    bool is_class = options->tests != NULL || strcmp(layout, "class") == 0;
+    const struct withheld_spec withhold = {.included = &options->included,
+                                           .is_one = strcmp(layout, "one") == 0,
+                                           .names_all = options->all};
+    const struct unpack_spec spec = {.layout = layout,
+                                     .withhold = is_class ? NULL : &withhold,
                                      .has_tests = options->tests != NULL,
                                      .omit = &instructor.solution_paths};
     return unpack_find(&self->unpack, operands->items[0], &spec, err);

@@ -110,16 +110,18 @@ static int pack_changed(const struct rerun_options *self, struct http_client *ht
 {
     char *changed = self->changed;
     bool is_suite = false;
+    struct withheld_spec withhold = {.included = &self->included};
     if (pack_is_folder(changed)) {
         owned_mem char *path = mem_printf("/evaluation/%s", upload->rerun_of);
         owned_json *earlier = client_get_json(http, path, err);
         if (earlier == NULL)
             return err->code;
-        is_suite =
-            json_object_get(earlier, "verdict") != NULL; /* an instructor's tests give none */
+        /* An instructor's tests give no verdict. */
+        is_suite = json_object_get(earlier, "verdict") != NULL && self->tests == NULL;
+        withhold.is_of_several = json_object_size(json_object_get(earlier, "projects")) > 1;
     }
     const struct opt_list paths = {.items = &changed, .count = 1};
-    return run_pack(&paths, is_suite ? &self->included : NULL, pack, upload, err);
+    return run_pack(&paths, is_suite ? &withhold : NULL, pack, upload, err);
 }
 
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)

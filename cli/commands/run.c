@@ -17,7 +17,8 @@
 #include <string.h>
 
 #define NAME_BYTES_MAX 100 /* of an evaluation */
-#define LAYOUT_CLASS   2   /* the index of that choice of --layout */
+#define LAYOUT_ONE     1   /* the index of that choice of --layout */
+#define LAYOUT_CLASS   2
 
 struct run_options {
     struct verb_shared shared;
@@ -226,7 +227,8 @@ static const struct opt_table table = {
     .about =
         "Sends projects to a node, waits for the results and shows the marks. FOLDER is one "
         "project or a folder of projects; version control, virtual environments and caches are not "
-        "sent. URL is a repository that the node clones (https://github.com/owner/name, followed "
+        "sent. For one project's own tests, neither are files that git ignores or that look like "
+        "secrets. URL is a repository that the node clones (https://github.com/owner/name, followed "
         "by /tree/BRANCH for a branch). @FILE contains URLs, one per line or in a column of a "
         "table; @- is standard input.\n\n"
         "If no node runs on this machine and none is named, a temporary one is started, and other "
@@ -318,8 +320,8 @@ static int prepare_repositories(const struct run_options *options, const struct 
 
 /* ---- what is sent ---------------------------------------------------------------------------- */
 
-int run_pack(const struct opt_list *paths, const struct opt_list *included, struct pack *pack,
-             struct client_upload *upload, struct err *err)
+int run_pack(const struct opt_list *paths, const struct withheld_spec *withhold,
+             struct pack *pack, struct client_upload *upload, struct err *err)
 {
     size_t folders = 0;
     for (size_t i = 0; i < paths->count; i++) {
@@ -335,15 +337,9 @@ int run_pack(const struct opt_list *paths, const struct opt_list *included, stru
     }
     if (folders != paths->count)
         return err_set(err, ERR_INVALID, "use either folders or one zip, not both");
-    struct withheld *withheld =
-        included != NULL && folders == 1 ? withheld_new(paths->items[0], included) : NULL;
-    pack->withheld = withheld;
+    pack->withhold = withhold;
     int rc = pack_folders(pack, paths->items, paths->count, err);
-    pack->withheld = NULL;
-    owned_buf line = BUF_INIT;
-    withheld_put(withheld, &line);
-    withheld_free(withheld);
-    fputs(buf_str(&line), stderr);
+    pack->withhold = NULL;
     upload->zip = pack->path;
     upload->zip_name = "projects.zip";
     return rc;
@@ -417,13 +413,15 @@ static int collect(struct sources *self, const struct run_options *options,
         return rc;
     self->projects.omit = &self->instructor.solution_paths;
     bool is_class = options->tests != NULL || options->layout == LAYOUT_CLASS;
+    const struct withheld_spec withhold = {.included = &options->included,
+                                           .is_one = options->layout == LAYOUT_ONE};
     if (names_repositories(operands))
         rc = prepare_repositories(options, operands, &self->repositories, upload, err);
     else if (options->token_file != NULL || options->statuses)
         rc = err_set(err, ERR_INVALID,
                      "--git-token-file and --statuses work only with repositories");
     else
-        rc = run_pack(operands, is_class ? NULL : &options->included, &self->projects, upload, err);
+        rc = run_pack(operands, is_class ? NULL : &withhold, &self->projects, upload, err);
     if (self->projects.path != NULL && operands->count == 1 && upload->name == NULL)
         name_after_folder(self, operands->items[0]);
     return rc;

@@ -8,12 +8,10 @@
 #include "proto/base/opt.h"
 
 /* Finds what is to be sent: the user's zip, or one made of the folders, which `pack` owns then. Errors:
- * ERR_NOT_FOUND, ERR_INVALID, as pack_folders().
- *
- * The secrets of a single folder are withheld and named on stderr, except those that match `included`
- * (withheld.h). For a class, `included` is NULL and everything is sent. */
-int run_pack(const struct opt_list *paths, const struct opt_list *included, struct pack *pack,
-             struct client_upload *upload, struct err *err) ERR_CHECKED;
+ * ERR_NOT_FOUND, ERR_INVALID, as pack_folders(). `withhold` is NULL for a class, of which everything
+ * is sent. */
+int run_pack(const struct opt_list *paths, const struct withheld_spec *withhold,
+             struct pack *pack, struct client_upload *upload, struct err *err) ERR_CHECKED;
 
 /* Submits and waits, telling what it does. Returns the exit code. `follow->id` is filled in here.
  */
