@@ -48,10 +48,10 @@ export class Code {
 
   /** Shows the file that the user has chosen, else the first with a mark, else the first Python file or notebook. */
   async update(marks) {
-    this.marks = marks;
     try {
-      const { files, more, left_out } = await ask(this.base);
-      Object.assign(this, { files, more });
+      const { files, more, left_out, root } = await ask(this.base);
+      Object.assign(this, { files, more, root });
+      this.marks = marks.map(mark => ({ ...mark, path: this.submitted(mark.path) }));
       fill(this.leftOut, left_out && ['Left out at the upload, and not stored: ', isolated(left_out)]);
     } catch (error) {
       return void fill(this.viewer, quiet(explain(error)));
@@ -60,12 +60,17 @@ export class Code {
     if (paths.length)
       this.open(
         this.chosen ??
-          marks.find(({ path }) => paths.includes(path))?.path ??
+          this.marks.find(({ path }) => paths.includes(path))?.path ??
           paths.find(path => path.endsWith('.py')) ??
           paths.find(path => isNotebook(path) && !path.includes('.ipynb_checkpoints/')) ??
           paths[0],
       );
     else fill(this.viewer, quiet('There are no files.'));
+  }
+
+  /** Returns the path in the submission of a file that the tests know by `path`. */
+  submitted(path) {
+    return this.root ? `${this.root}/${path}` : path;
   }
 
   choose(path, line) {

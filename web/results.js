@@ -180,7 +180,7 @@ export function results(id, name, { chosen, isStudent } = {}) {
           'ol',
           { className: 'failures' },
           groups.map(group =>
-            card(group, { chosen, canRun: !isStudent, visit: (path, line) => code.choose(path, line) }),
+            card(group, { chosen, canRun: !isStudent, visit: (path, line) => code.choose(code.submitted(path), line) }),
           ),
         ),
         cut(items),

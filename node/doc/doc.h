@@ -172,7 +172,7 @@ struct doc_project {
     /* If it was the only project of a rerun's upload: the path from the
      * folder that has its name to its files. NULL if there is none. */
     const char *inner;
-    /* The files beside its code that are not in `bundle`, as a text for
+    /* The files beside its code that could not be stored in `bundle`, as a text for
      * people. NULL if there are none. */
     const char *left_out;
     /* These are set only if the request has no overlay. */

@@ -25,10 +25,10 @@ struct code {
 };
 
 static int walk_files(const struct project_files *files, const struct bundle_visitor *visitor,
-                      void *arg, struct err *err)
+                      void *arg, struct beside_reader *out, struct err *err)
 {
     int fd = files->pending.blob_fd;
-    return fd < 0 ? 0 : patched_walk_project(files->base_fd, fd, visitor, arg, err);
+    return fd < 0 ? 0 : patched_walk_project(files->base_fd, fd, visitor, arg, out, err);
 }
 
 /* ---- the list -------------------------------------------------------------------------------- */
@@ -62,14 +62,16 @@ static int put_list(const struct code *self, struct buf *to, struct err *err)
 {
     static const struct bundle_visitor visitor = {.begin = list_item};
     struct list list = {0};
+    struct beside_reader beside = {0};
     json_out_init(&list.out, to);
     json_out_open_object(&list.out);
     json_out_key_array(&list.out, "files");
-    if (walk_files(&self->files, &visitor, &list, err))
+    if (walk_files(&self->files, &visitor, &list, &beside, err))
         return err->code;
     json_out_close_array(&list.out);
     json_out_key_uint(&list.out, "more", list.count > FILES_MAX ? list.count - FILES_MAX : 0);
     json_out_key_str(&list.out, "left_out", self->left_out);
+    json_out_key_str(&list.out, "root", beside.root);
     json_out_close_object(&list.out);
     return 0;
 }
@@ -154,7 +156,7 @@ static void put_text(const struct file *self, struct buf *to)
 static int read_file(const struct project_files *files, struct file *file, struct err *err)
 {
     static const struct bundle_visitor visitor = {.begin = begin_file, .content = take_content};
-    int rc = walk_files(files, &visitor, file, err);
+    int rc = walk_files(files, &visitor, file, NULL, err);
     if (rc && rc != ERR_CANCELLED)
         return rc;
     return file->is_found ? 0

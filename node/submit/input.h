@@ -44,7 +44,8 @@ struct submit_input {
     char *filename; /* the client's name for the archive of projects */
     char *name;
     char *by;
-    char *folder; /* the key `folder` of the tests, once they are known; or NULL */
+    char *folder;        /* the key `folder` of the tests, once they are known; or NULL */
+    bool has_autograder; /* the stored tests have Gradescope's script */
     struct submit_options options;
     struct variables env; /* secret environment variables for the tests */
     struct opt_list unknown_fields;
@@ -64,6 +65,9 @@ struct submit_input {
      * request. ERR_NONE if there is none. */
     struct err refusal;
 };
+
+/* Takes from stored tests what decides how the projects are unpacked. */
+void submit_input_take_tests(struct submit_input *self, const struct doc_grading *grading);
 
 /* Wipes the secrets, and frees. */
 void submit_input_fini(struct submit_input *self);

@@ -115,7 +115,7 @@ static int read_earlier(struct submit *self, const struct submit_event *event,
     if (input->options.layout == INTAKE_LAYOUT_AUTO && count > 1)
         input->options.layout = INTAKE_LAYOUT_CLASS;
     if (event->doc->req->grading)
-        input->folder = str_dup_or_null(event->doc->req->grading->folder);
+        submit_input_take_tests(input, event->doc->req->grading);
     if (!input->rerun.options)
         rerun_logs_init(&input->rerun.logs, event->doc);
     return find_changed(self, event->doc, err);

@@ -84,6 +84,9 @@ static int unpack_archive(struct submit *self, const struct submit_facts *facts,
                    .has_tests = input->has_archive[SUBMIT_TESTS] || input->kind == SUBMIT_RERUN ||
                                 input->kind == SUBMIT_CUSTOM,
                    .folder = input->folder,
+                   .keeps_folder = input->has_autograder ||
+                                   (tests->project_count > 0 && tests->projects[0].has_autograder),
+                   .needs_all = input->draft.req != NULL, /* a student can send less */
                    .layout = archive == SUBMIT_SOLUTION ? INTAKE_LAYOUT_ONE : input->options.layout,
                    .is_exact = input->options.is_exact,
                    .paths = input->options.doc.paths,

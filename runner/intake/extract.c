@@ -224,6 +224,26 @@ static bool is_needless_starter(const struct extract *self, const struct tar_ite
     return fd < 0 || fstatat(fd, slash ? slash + 1 : item->path, &st, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
+/* Makes the missing folders of an item. Returns 1 if its path is free then, 0 if not, or an error. */
+static int find_room(struct extract *self, const struct tar_item *item, struct err *err)
+{
+    if (item->kind == ARCHIVE_LINK && !layout_link_stays(item->path, item->target))
+        return 0;
+    for (size_t len = 0;; len++) {
+        len += strcspn(item->path + len, "/");
+        owned_mem char *path = mem_strndup(item->path, len);
+        const char *base;
+        struct stat st;
+        if (enter_folder(self, path, &base, err))
+            return err->code;
+        bool exists = fstatat(self->folder_fd, base, &st, AT_SYMLINK_NOFOLLOW) == 0;
+        if (!item->path[len] || (exists && !S_ISDIR(st.st_mode)))
+            return !exists;
+        if (!exists && make_folder(self, path, base, err))
+            return err->code;
+    }
+}
+
 static int add_item(struct extract *self, struct tar_item *item, struct bundle_reader *reader,
                     struct err *err)
 {
@@ -233,6 +253,11 @@ static int add_item(struct extract *self, struct tar_item *item, struct bundle_r
         return copy_content(reader, -1, item->size_bytes, err);
     if (!rc && self->placement)
         rc = place_item(self, item, err);
+    if (!rc && self->yields) {
+        if ((rc = find_room(self, item, err)) == 0)
+            return copy_content(reader, -1, item->size_bytes, err);
+        rc = rc < 0 ? rc : 0;
+    }
     if (!rc)
         rc = enter_folder(self, item->path, &base, err);
     if (!rc && self->replace && item->kind != ARCHIVE_FOLDER)
@@ -269,22 +294,48 @@ static int make_placement_folder(struct extract *self, struct err *err)
     return 0;
 }
 
-int extract_bundle(struct extract *self, int fd, const struct hash *want, struct err *err)
+static int add_items(struct extract *self, int fd, const struct hash *want,
+                     struct extract_filter filter, struct err *err)
 {
-    opt_list_fini(&self->settings);
-    if (make_placement_folder(self, err))
-        return err->code;
     struct bundle_reader reader;
     bundle_reader_init(&reader, fd);
     struct tar_source source = {read_tar, &reader};
     owned_mem struct tar_item *item = mem_new(sizeof *item);
     int rc;
-    while ((rc = tar_get_head(item, &source, err)) > 0)
-        if ((rc = add_item(self, item, &reader, err)))
+    while ((rc = tar_get_head(item, &source, err)) > 0) {
+        rc = !filter.choose || filter.choose(filter.arg, item)
+                 ? add_item(self, item, &reader, err)
+                 : copy_content(&reader, -1, item->size_bytes, err);
+        if (rc)
             break;
+    }
     if (!rc)
         rc = bundle_reader_end(&reader, want, err);
     bundle_reader_fini(&reader);
+    return rc;
+}
+
+int extract_chosen(struct extract *self, int fd, const struct hash *want,
+                   struct extract_filter filter, struct err *err)
+{
+    opt_list_fini(&self->settings);
+    return make_placement_folder(self, err) ? err->code : add_items(self, fd, want, filter, err);
+}
+
+int extract_bundle(struct extract *self, int fd, const struct hash *want, struct err *err)
+{
+    return extract_chosen(self, fd, want, (struct extract_filter){0}, err);
+}
+
+int extract_more(struct extract *self, int fd, const struct hash *want,
+                 struct extract_filter filter, struct err *err)
+{
+    if (lseek(fd, 0, SEEK_SET) < 0)
+        return err_set(err, ERR_IO, "rewind a bundle: %m");
+    self->size_bytes = self->item_count = 0;
+    self->yields = true;
+    int rc = add_items(self, fd, want, filter, err);
+    self->yields = false;
     return rc;
 }
 

@@ -9,10 +9,17 @@
 #include "runner/intake/given/placement.h"
 #include "runner/intake/given/reserved.h"
 
+/* Returns whether to write an item, and may change its path. */
+struct extract_filter {
+    bool (*choose)(void *arg, struct tar_item *item);
+    void *arg;
+};
+
 struct extract {
     const char *root; /* absolute; borrowed */
     int root_fd;
     bool replace;        /* what is in the way goes: an overlay */
+    bool yields;         /* what is in the way stays: extract_more() */
     bool replaces_tests; /* and a whole folder of tests for one of the overlay's */
     bool finds_scripts;  /* a file that begins with "#!" becomes executable */
     const struct placement *placement; /* borrowed; NULL for none */
@@ -38,7 +45,16 @@ void extract_close(struct extract *self);
 int extract_bundle(struct extract *self, int fd, const struct hash *want,
                    struct err *err) ERR_CHECKED;
 
-/* The same for a patch (patch.h), in a folder that has the tree of the bundle in `base_fd`. Files
+/* The same for the items that `filter` chooses. */
+int extract_chosen(struct extract *self, int fd, const struct hash *want,
+                   struct extract_filter filter, struct err *err) ERR_CHECKED;
+
+/* Rewinds `fd`, and adds the chosen items and their folders where nothing is in the way. Links that
+ * would leave the tree are skipped. */
+int extract_more(struct extract *self, int fd, const struct hash *want,
+                 struct extract_filter filter, struct err *err) ERR_CHECKED;
+
+/* Like extract_bundle() for a patch (patch.h), in a folder that has the tree of the bundle in `base_fd`. Files
  * are replaced, never written to. `settings` then covers the whole tree. */
 int extract_patch(struct extract *self, int base_fd, int fd, const struct hash *want,
                   struct err *err) ERR_CHECKED;

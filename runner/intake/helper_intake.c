@@ -128,6 +128,7 @@ static int write_bundle(struct task *self, size_t number, struct err *err)
         unlinkat(self->out_fd, name, 0);
         return 0;
     }
+    layout_beside_finish(&self->layout, project);
     if (!rc)
         rc = bundle_writer_end(&self->writer, &self->facts[number], err);
     if (!rc && self->writer.is_listed && self->is_base_listed)
@@ -438,6 +439,10 @@ static bool parse_arguments(struct task *self, int argc, char **argv)
             self->previous.may_move = true;
         else if (strcmp(argv[at], "--has-tests") == 0)
             self->spec.has_tests = true;
+        else if (strcmp(argv[at], "--keep-folder") == 0)
+            self->spec.keeps_folder = true;
+        else if (strcmp(argv[at], "--need-all") == 0)
+            self->spec.needs_all = true;
         else if (strcmp(argv[at], "--folder") == 0 && at + 1 < argc)
             self->spec.folder = argv[++at];
         else if (strcmp(argv[at], "--path") == 0 && at + 1 < argc &&
@@ -479,7 +484,7 @@ int helper_intake_main(int argc, char **argv)
         .spec.limits = ARCHIVE_LIMITS_DEFAULT};
     if (!parse_arguments(&task, argc, argv)) {
         fputs("usage: intake [--overlay] [--layout one|class] [--has-tests] [--name NAME] "
-              "[--folder FOLDER] [--inherit] [--may-move] "
+              "[--folder FOLDER] [--keep-folder] [--need-all] [--inherit] [--may-move] "
               "[--limits N,...] [--path PATH]... [--list] [--base BUNDLE | --listed-base BUNDLE "
               "[--patch BUNDLE]] [--removed PATH]... [--exact] ZIP OUT_DIR\n",
               stderr);

@@ -4,7 +4,7 @@
 #include "runner/cache/cache_share.h"
 #include "runner/intake/archive/limits.h"
 #include "runner/intake/bundle/bundle_walk.h"
-#include "runner/intake/extract.h"
+#include "runner/intake/extract_beside.h"
 #include "runner/intake/given/clashes.h"
 #include "runner/intake/given/ini_files.h"
 #include "runner/intake/given/reserved.h"
@@ -34,6 +34,7 @@ struct task {
     bool made;
     struct archive_limits limits; /* of a project */
     bool replaces_tests;
+    bool is_whole; /* the submission as it was handed in, and not the project */
     bool compares;
     bool reserves;
     bool finds_scripts;
@@ -131,6 +132,20 @@ static int write_settings(const struct task *self, const struct buf *list, struc
     return rc ? rc : file_replace(path, list->data, list->len, 0644, err);
 }
 
+static int write_layer(const struct task *self, struct extract *extract, size_t number,
+                       struct err *err)
+{
+    const struct layer *layer = &self->layers[number];
+    if (self->base_path)
+        return extract_patch(extract, self->base_fd, layer->fd, &layer->hash, err);
+    if (number > 0)
+        return extract_bundle(extract, layer->fd, &layer->hash, err);
+    if (self->is_whole)
+        return extract_submission(extract, layer->fd, &layer->hash, err);
+    int tests_fd = self->layer_count > 1 ? self->layers[1].fd : -1;
+    return extract_project(extract, layer->fd, &layer->hash, tests_fd, err);
+}
+
 static int write_tree(struct task *self, struct err *err)
 {
     owned_buf settings = BUF_INIT;
@@ -145,9 +160,7 @@ static int write_tree(struct task *self, struct err *err)
         extract.finds_scripts = i == 0 && self->finds_scripts;
         extract.replaces_tests = i > 0 && self->replaces_tests;
         extract.size_bytes = extract.item_count = 0;
-        const struct layer *layer = &self->layers[i];
-        rc = self->base_path ? extract_patch(&extract, self->base_fd, layer->fd, &layer->hash, err)
-                             : extract_bundle(&extract, layer->fd, &layer->hash, err);
+        rc = write_layer(self, &extract, i, err);
         if (rc)
             err_wrap(err, "%s", self->layers[i].path);
         else if (self->settings_dir)
@@ -229,7 +242,8 @@ static bool parse_arguments(struct task *self, int argc, char **argv)
     self->finds_scripts = argc > at && strcmp(argv[at], "--scripts") == 0;
     at += self->finds_scripts || (argc > at && strcmp(argv[at], "--no-scripts") == 0);
     self->replaces_tests = argc > at && strcmp(argv[at], "--replace-tests") == 0;
-    at += self->replaces_tests || (argc > at && strcmp(argv[at], "--") == 0);
+    self->is_whole = argc > at && strcmp(argv[at], "--whole") == 0;
+    at += self->replaces_tests || self->is_whole || (argc > at && strcmp(argv[at], "--") == 0);
     if (argc - at != 3 && argc - at != 1 + 2 * LAYERS_MAX)
         return false;
     self->out_dir = argv[at];
@@ -246,7 +260,7 @@ int helper_materialise_main(int argc, char **argv)
 {
     struct task task = {.limits = ARCHIVE_LIMITS_DEFAULT, .base_fd = -1};
     if (!parse_arguments(&task, argc, argv)) {
-        fputs("usage: materialise [--limits N,...] [--placement RULES] [--settings DIR] [--base BUNDLE DIR] [--compare] [--reserve] [--scripts] [--replace-tests] OUT_DIR BUNDLE HASH [OVERLAY HASH]\n", stderr);
+        fputs("usage: materialise [--limits N,...] [--placement RULES] [--settings DIR] [--base BUNDLE DIR] [--compare] [--reserve] [--scripts] [--replace-tests | --whole] OUT_DIR BUNDLE HASH [OVERLAY HASH]\n", stderr);
         return 2;
     }
     umask(022);

@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define ARGUMENTS_MAX 23 /* without lists */
+#define ARGUMENTS_MAX 25 /* without lists */
 
 struct intake {
     struct helper *helper;
@@ -108,6 +108,10 @@ struct intake *intake_start(struct event_base *base, const struct intake_spec *s
         argv[count++] = "--may-move";
     if (spec->has_tests)
         argv[count++] = "--has-tests";
+    if (spec->keeps_folder)
+        argv[count++] = "--keep-folder";
+    if (spec->needs_all)
+        argv[count++] = "--need-all";
     if (spec->folder) {
         argv[count++] = "--folder";
         argv[count++] = spec->folder;

@@ -38,6 +38,7 @@ struct intake_project {
     char *path;         /* the bundle's file in out_dir, NULL when it failed */
     struct hash bundle; /* zero when it failed */
     struct hash tree;
+    struct hash project_tree; /* as in struct bundle_facts */
     bool is_listed, is_patch; /* as in struct bundle_facts */
     uint64_t bundle_bytes;
     uint64_t source_bytes;
@@ -45,6 +46,7 @@ struct intake_project {
     uint32_t python_count; /* of them Python files */
     uint32_t test_count;   /* of those, named like test modules */
     bool has_only_documents; /* documents.h */
+    bool has_autograder;     /* as in struct layout_project */
     struct given *given; /* what an instructor's tests hold (given.h); else NULL */
     char *source;        /* a repository's URL, or what a course platform called it; else NULL */
     char *left_out;      /* as in struct layout_project */
@@ -86,7 +88,8 @@ struct intake_spec {
     /* The request has a field `tests`, too. It wins: the result has no `tests`, and a remark names
      * the folder that is left out. */
     bool has_tests;
-    const char *folder; /* as in layout_spec */
+    const char *folder; /* these three are as in layout_spec */
+    bool keeps_folder, needs_all;
     enum intake_layout layout; /* not looked at for an overlay */
     /* For INTAKE_LAYOUT_WHOLE: no file is skipped, accents stay as they are written, and no link
      * is added for another spelling. */

@@ -101,6 +101,8 @@ static void write_project(struct json_out *json, const struct layout_project *pr
     json_out_key_uint(json, "test_count", project->test_count);
     if (documents_are_all(project->documents))
         json_out_key_bool(json, "only_documents", true);
+    if (project->has_autograder)
+        json_out_key_bool(json, "autograder", true);
     json_out_key_uint(json, "source_bytes", project->size_bytes);
     if (project->failure) {
         json_out_key_str(json, "reason", project->reason);
@@ -108,6 +110,8 @@ static void write_project(struct json_out *json, const struct layout_project *pr
     } else {
         json_out_key_str(json, "bundle", hash_hex(&facts->bundle, hex));
         json_out_key_str(json, "tree", hash_hex(&facts->tree, hex));
+        if (memcmp(&facts->project_tree, &(struct hash){0}, sizeof facts->project_tree) != 0)
+            json_out_key_str(json, "project_tree", hash_hex(&facts->project_tree, hex));
         json_out_key_uint(json, "bundle_bytes", facts->bundle_bytes);
         if (facts->is_listed) {
             json_out_key_bool(json, "listed", true);
@@ -245,6 +249,7 @@ static int read_project(struct intake_project *out, const json_t *object, const 
     out->test_count =
         get_count(object, "test_count", (int64_t)python, &tests) ? (uint32_t)tests : 0;
     out->has_only_documents = json_in_bool(object, "only_documents", false);
+    out->has_autograder = json_in_bool(object, "autograder", false);
     if (failure) {
         const char *reason = find_reason(json_in_str(object, "reason", NULL));
         out->failure = mem_strdup(failure);
@@ -253,6 +258,8 @@ static int read_project(struct intake_project *out, const json_t *object, const 
     }
     if (hash_from_hex(&out->bundle, bundle) ||
         hash_from_hex(&out->tree, json_in_str(object, "tree", "")) ||
+        (json_object_get(object, "project_tree") &&
+         hash_from_hex(&out->project_tree, json_in_str(object, "project_tree", ""))) ||
         !get_count(object, "bundle_bytes", INT64_MAX, &out->bundle_bytes))
         return nonsense(err, "a bundle");
     char hex[HASH_HEX];

@@ -80,6 +80,7 @@ static struct enrolled make_roster_entry(const struct doc_project *project)
 struct paired {
     const struct ledger *ledger;
     struct doc_project *projects; /* borrow from the submission */
+    struct hash *code_trees;      /* `project_tree` of each */
     size_t project_count;
     struct pairing *pairs;
     size_t count;
@@ -88,6 +89,7 @@ struct paired {
 static void paired_fini(struct paired *self)
 {
     free(self->projects);
+    free(self->code_trees);
     free(self->pairs);
 }
 #define owned_paired __attribute__((cleanup(paired_fini))) struct paired
@@ -107,9 +109,11 @@ static void pair_projects(struct paired *out, const struct ledger *ledger,
     *out =
         (struct paired){.ledger = ledger,
                         .projects = mem_new_array(sent->project_count + 1, sizeof *out->projects)};
+    out->code_trees = mem_new_array(sent->project_count + 1, sizeof *out->code_trees);
     for (const struct intake_project *from = sent->projects;
          from < sent->projects + sent->project_count; from++)
-        if (!why_unusable(out->ledger->assignment, from))
+        if (!why_unusable(out->ledger->assignment, from)) {
+            out->code_trees[out->project_count] = from->project_tree;
             out->projects[out->project_count++] =
                 (struct doc_project){.name = from->name,
                                      .source = from->source ? from->source : "download",
@@ -119,6 +123,7 @@ static void pair_projects(struct paired *out, const struct ledger *ledger,
                                      .files = from->file_count,
                                      .left_out = from->left_out,
                                      .student = from->student};
+        }
     out->pairs =
         pairing_find(out->ledger->assignment, out->projects, out->project_count, &out->count);
 }
@@ -146,7 +151,9 @@ static const char *why_repeated(const struct paired *self, const struct pairing 
     owned_mem struct hash *sent = mem_new_array(count, sizeof *sent);
     for (size_t i = 0; i < count; i++)
         sent[i] = self->projects[first[i].project].tree;
-    return repeats_why_skipped(self->ledger, row, &sent[pair - first], sent, count);
+    const char *why = repeats_why_skipped(self->ledger, row, &sent[pair - first], sent, count);
+    const struct hash *code = &self->code_trees[pair->project];
+    return why || !doc_hash_is_set(code) ? why : repeats_why_code_skipped(row, code);
 }
 
 /* Returns NULL if the project belongs to its student, or to a new one. Moodle numbers groups and

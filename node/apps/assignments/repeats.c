@@ -31,17 +31,38 @@ const struct ledger_attempt *repeats_find_penalised(const struct ledger_row *row
     return find_newest(row, tree, true);
 }
 
+static const struct ledger_attempt *find_last_permitted(const struct ledger_row *row,
+                                                        const struct ledger_attempt *from)
+{
+    const struct ledger_attempt *last = from;
+    for (const struct ledger_attempt *at = from; at < row->attempts + row->attempt_count; at++)
+        if (at->is_permitted)
+            last = at;
+    return last;
+}
+
+const char *repeats_why_code_skipped(const struct ledger_row *row, const struct hash *tree)
+{
+    const struct ledger_attempt *same = find_newest(row, tree, false);
+    if (!same)
+        return NULL;
+    if (same->is_discarded)
+        return "the attempt with this code was discarded, and can be restored";
+    const struct ledger_attempt *last = find_last_permitted(row, same);
+    return last != same && !last->files->hand_in.by_staff
+               ? "the student has an attempt with this code, and has handed in other files since"
+               : NULL;
+}
+
 const char *repeats_why_skipped(const struct ledger *ledger, const struct ledger_row *row,
                                 const struct hash *tree, const struct hash *sent, size_t sent_count)
 {
-    const struct ledger_attempt *same = find_newest(row, tree, false), *last = same;
+    const struct ledger_attempt *same = find_newest(row, tree, false);
     if (!same)
         return NULL;
     if (same->is_discarded)
         return "the attempt with these files was discarded, and can be restored";
-    for (const struct ledger_attempt *at = same; at < row->attempts + row->attempt_count; at++)
-        if (at->is_permitted)
-            last = at;
+    const struct ledger_attempt *last = find_last_permitted(row, same);
     for (size_t i = 0; i < sent_count; i++)
         if (has_files(last, &sent[i]))
             return HAS_FILES;

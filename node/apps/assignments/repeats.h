@@ -17,6 +17,11 @@ const char *repeats_why_skipped(const struct ledger *ledger, const struct ledger
                                 const struct hash *tree, const struct hash *sent,
                                 size_t sent_count);
 
+/* The same for a submission with files beside its code, where `tree` is the hash of the code alone,
+ * which is all that releases before 0.9.0 stored. It is added to complete such an attempt, but not
+ * to bring back a discarded one, or to displace the student's newer hand-in. */
+const char *repeats_why_code_skipped(const struct ledger_row *row, const struct hash *tree);
+
 /* Returns an attempt with these files that is late, over the limit or discarded; or NULL. */
 const struct ledger_attempt *repeats_find_penalised(const struct ledger_row *row,
                                                     const struct hash *tree);

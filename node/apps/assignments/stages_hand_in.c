@@ -4,7 +4,6 @@
 #include "node/apps/assignments/stages.h"
 
 #include "node/apps/assignments/derived_doc.h"
-#include "proto/base/str.h"
 #include "runner/intake/layout/documents.h"
 
 static int apply_refusal(struct submit *self, const struct submit_facts *facts,
@@ -40,7 +39,7 @@ static int read_folder(struct submit *self, const struct submit_event *event,
     (void)facts;
     if (!event->doc || !event->doc->req || !event->doc->req->grading)
         return refuse_early(err);
-    self->input.folder = str_dup_or_null(event->doc->req->grading->folder);
+    submit_input_take_tests(&self->input, event->doc->req->grading);
     return 0;
 }
 

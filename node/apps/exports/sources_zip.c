@@ -117,7 +117,7 @@ static int add_project(struct sources_zip *self, struct err *err)
         rc = base_fd = store_open_blob(store, base, bundle.ext, NULL);
     }
     if (rc >= 0)
-        return patched_walk_project(base_fd, fd, &visitor, self, err);
+        return patched_walk_project(base_fd, fd, &visitor, self, NULL, err);
     if (pending_blob_error(&bundle, rc, NULL, "no reachable node has the files", &why) !=
         ERR_NOT_FOUND)
         return err_set(err, why.code, "%s", why.text);

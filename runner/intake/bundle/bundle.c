@@ -2,6 +2,8 @@
 
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/path.h"
+#include "runner/intake/bundle/beside.h"
 #include "runner/intake/bundle/listing.h"
 
 #include <assert.h>
@@ -50,6 +52,8 @@ void bundle_writer_begin(struct bundle_writer *self, int fd_owned)
     ZSTD_CCtx_reset(self->context, ZSTD_reset_session_only);
     hash_init(&self->bundle);
     hash_init(&self->tree);
+    hash_init(&self->project_tree);
+    self->has_record = false;
     self->bundle_bytes = self->content_left = 0;
     self->padding = 0;
     buf_clear(&self->piece);
@@ -140,10 +144,21 @@ int bundle_read_listing(int fd, struct buf *out, struct err *err)
     return 0;
 }
 
+/* Call it after appending to the piece, which had `from` bytes before. */
+static void hash_project(struct bundle_writer *self, size_t from)
+{
+    if (self->has_record && self->is_project)
+        hash_update(&self->project_tree, self->piece.data + from, self->piece.len - from);
+}
+
 int bundle_writer_item(struct bundle_writer *self, const struct tar_item *item, struct err *err)
 {
     assert(self->content_left == 0);
+    size_t from = self->piece.len;
+    self->is_project = !path_is_in(item->path, BESIDE_FOLDER);
+    self->has_record |= !self->is_project;
     tar_put_head(&self->piece, item);
+    hash_project(self, from);
     self->content_left = item->kind == ARCHIVE_FILE ? item->size_bytes : 0;
     self->padding = tar_padding(self->content_left);
     if (self->is_listed)
@@ -155,19 +170,24 @@ int bundle_writer_bytes(struct bundle_writer *self, const void *bytes, size_t le
 {
     static const char zeros[TAR_BLOCK];
     assert(len <= self->content_left);
+    size_t from = self->piece.len;
     buf_append(&self->piece, bytes, len);
     self->content_left -= len;
     if (self->is_listed && len > 0)
         list_content(self, bytes, len);
     if (self->content_left == 0)
         buf_append(&self->piece, zeros, self->padding);
+    hash_project(self, from);
     return flush_whole_pieces(self, err);
 }
 
 int bundle_writer_end(struct bundle_writer *self, struct bundle_facts *out, struct err *err)
 {
     assert(self->content_left == 0);
+    size_t from = self->piece.len;
+    self->is_project = true;
     tar_put_end(&self->piece);
+    hash_project(self, from);
     int rc = flush_whole_pieces(self, err);
     if (!rc)
         rc = flush(self, self->piece.len, ZSTD_e_end, err);
@@ -180,6 +200,8 @@ int bundle_writer_end(struct bundle_writer *self, struct bundle_facts *out, stru
     mem_close_at(&self->fd);
     hash_final(&self->bundle, &out->bundle);
     hash_final(&self->tree, &out->tree);
+    if (self->has_record)
+        hash_final(&self->project_tree, &out->project_tree);
     out->bundle_bytes = self->bundle_bytes;
     out->is_listed = self->is_listed;
     return 0;

@@ -22,6 +22,7 @@
 struct bundle_facts {
     struct hash bundle; /* of the compressed bytes */
     struct hash tree;   /* of the tar, or of the listing if there is one */
+    struct hash project_tree; /* `tree` of the project alone; zero without a record (beside.h) */
     uint64_t bundle_bytes;
     bool is_listed;
     bool is_patch; /* then `tree` is that of the merged listing (patch.h) */
@@ -34,6 +35,8 @@ struct bundle_writer {
     struct hash_state bundle;
     struct hash_state tree; /* of the tar; with `is_listed`, of the current file */
     bool is_listed;         /* the caller may set it before the first item */
+    bool has_record, is_project; /* the bundle has one (beside.h); the current item is outside it */
+    struct hash_state project_tree;
     struct buf listing;     /* encoded */
     size_t hash_at;         /* the place of the current file's hash in it */
     uint64_t bundle_bytes;

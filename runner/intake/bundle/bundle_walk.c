@@ -36,15 +36,44 @@ int bundle_walk_one(struct bundle_reader *reader, const struct bundle_visitor *v
     return rc ? rc : 1;
 }
 
-int bundle_walk(int fd, const struct bundle_visitor *visitor, void *arg, struct err *err)
+static int skip_item(void *arg, const struct tar_item *item, struct err *err)
 {
+    (void)arg;
+    (void)item;
+    (void)err;
+    return 0;
+}
+
+/* Without `is_whole`, the walk ends with the project. */
+static int walk(int fd, const struct bundle_visitor *visitor, void *arg, bool is_whole,
+                struct beside_reader *beside, struct err *err)
+{
+    static const struct bundle_visitor skipper = {.begin = skip_item};
     if (lseek(fd, 0, SEEK_SET) < 0)
         return err_set(err, ERR_IO, "rewind a bundle: %m");
     struct bundle_reader reader;
+    struct tar_item item;
     bundle_reader_init(&reader, fd);
-    int rc = 1;
-    while (rc > 0)
-        rc = bundle_walk_one(&reader, visitor, arg, err);
+    int rc;
+    while ((rc = tar_get_head(&item, &(struct tar_source){read_tar, &reader}, err)) > 0) {
+        enum beside_part part =
+            is_whole ? beside_restore(beside, &item) : beside_read(beside, &item);
+        if (part == BESIDE_OTHER && !is_whole)
+            break;
+        if ((rc = visit_item(&reader, &item, part == BESIDE_RECORD ? &skipper : visitor, arg, err)))
+            break;
+    }
     bundle_reader_fini(&reader);
-    return rc;
+    return rc < 0 ? rc : 0;
+}
+
+int bundle_walk(int fd, const struct bundle_visitor *visitor, void *arg, struct err *err)
+{
+    return walk(fd, visitor, arg, false, &(struct beside_reader){0}, err);
+}
+
+int bundle_walk_submission(int fd, const struct bundle_visitor *visitor, void *arg,
+                           struct beside_reader *out, struct err *err)
+{
+    return walk(fd, visitor, arg, true, out ? out : &(struct beside_reader){0}, err);
 }

@@ -3,6 +3,7 @@
 #ifndef INTAKE_BUNDLE_WALK_H
 #define INTAKE_BUNDLE_WALK_H
 
+#include "runner/intake/bundle/beside.h"
 #include "runner/intake/bundle/bundle.h"
 
 /* The callbacks for each item. They return 0, or an error that ends the walk. All but `begin` may
@@ -14,10 +15,15 @@ struct bundle_visitor {
     int (*end)(void *arg, const struct tar_item *item, struct err *err);
 };
 
-/* Rewinds `fd`, which stays open, and visits all items. Errors: ERR_CORRUPT, ERR_IO, and those of
- * the visitor. */
+/* Rewinds `fd`, which stays open, and visits all items of the project. Errors: ERR_CORRUPT, ERR_IO,
+ * and those of the visitor. */
 int bundle_walk(int fd, const struct bundle_visitor *visitor, void *arg,
                 struct err *err) ERR_CHECKED;
+
+/* The same for the whole submission (beside.h), with the paths that the items have there. Folders
+ * may be missing. `out` is zeroed, or NULL. */
+int bundle_walk_submission(int fd, const struct bundle_visitor *visitor, void *arg,
+                           struct beside_reader *out, struct err *err) ERR_CHECKED;
 
 /* Visits the next item. Returns 1, 0 at the end of the bundle, or an error of bundle_walk(). */
 int bundle_walk_one(struct bundle_reader *reader, const struct bundle_visitor *visitor, void *arg,

@@ -131,10 +131,10 @@ int patched_walk(const struct patched *self, const struct listing *rows,
 }
 
 int patched_walk_project(int base_fd, int fd, const struct bundle_visitor *visitor, void *arg,
-                         struct err *err)
+                         struct beside_reader *out, struct err *err)
 {
     if (base_fd < 0)
-        return bundle_walk(fd, visitor, arg, err);
+        return bundle_walk_submission(fd, visitor, arg, out, err);
     owned_patched tree = {0};
     int rc = patched_open(&tree, base_fd, fd, err);
     return rc ? rc : patched_walk(&tree, &tree.merged, visitor, arg, err);

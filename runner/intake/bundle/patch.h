@@ -50,8 +50,8 @@ int patched_write(const struct patched *self, const struct listing *rows, bool i
 int patched_flatten(const struct patched *self, int dir_fd, uint64_t *bytes,
                     struct err *err) ERR_CHECKED;
 
-/* Like bundle_walk(). `fd` is a patch to `base_fd`, unless that is negative. */
+/* Like bundle_walk_submission(). `fd` is a patch to `base_fd`, unless that is negative. */
 int patched_walk_project(int base_fd, int fd, const struct bundle_visitor *visitor, void *arg,
-                         struct err *err) ERR_CHECKED;
+                         struct beside_reader *out, struct err *err) ERR_CHECKED;
 
 #endif

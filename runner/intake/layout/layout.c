@@ -88,44 +88,22 @@ static struct layout_project *add_project(struct layout *self, const struct arch
     return project;
 }
 
-/* Names what was left out of one student's folder. `layout.ignored` cannot, because a class fills
- * that list with caches and metadata. */
-struct left_out {
-    size_t strip; /* bytes to drop from the front of each path */
-    struct buf names;
-    size_t more; /* names that did not fit */
+/* What keep_code() has found outside of a student's project. */
+struct outside {
+    struct layout_beside beside;
+    bool has_given_tests; /* they get the files that they name, so nothing needs a note */
 };
 
-static void name_left_out(struct left_out *self, const struct archive *archive,
-                          const struct layout_folder *what)
-{
-    owned_mem char *name =
-        mem_printf("%s%.*s%s", self->names.len > 0 ? ", " : "", (int)(what->len - self->strip),
-                   what->path + self->strip, layout_is_folder(archive, what) ? "/" : "");
-    if (self->names.len + strlen(name) <= LAYOUT_LEFT_OUT_MAX)
-        buf_puts(&self->names, name);
-    else
-        self->more++;
-}
-
-/* Returns the owned text for layout_project.left_out, and releases `self`. */
-static char *finish_left_out(struct left_out *self)
-{
-    if (self->more > 0)
-        buf_printf(&self->names, self->names.len > 0 ? " and %zu more" : "%zu with long names",
-                   self->more);
-    return self->names.len > 0 ? buf_steal(&self->names) : NULL;
-}
-
-/* `named` is NULL if `what` belongs to no student. */
+/* `outside` is NULL if `what` belongs to no student. */
 static void leave_out(struct layout *self, struct archive *archive,
-                      const struct layout_folder *what, const char *why, struct left_out *named)
+                      const struct layout_folder *what, const char *why, struct outside *outside)
 {
-    if (named)
-        name_left_out(named, archive, what);
+    if (outside)
+        layout_beside_add(&outside->beside, archive, what);
     for (size_t i = what->begin; i < what->end; i++)
         archive->entries[i].skipped = true;
-    layout_note_add(&self->ignored, what->path, what->len, why);
+    if (!outside || !outside->has_given_tests)
+        layout_note_add(&self->ignored, what->path, what->len, why);
 }
 
 static bool is_within(const struct layout_folder *inner, const struct layout_folder *outer)
@@ -137,7 +115,7 @@ static bool is_within(const struct layout_folder *inner, const struct layout_fol
 static void leave_out_beside(struct layout *self, struct archive *archive,
                              struct layout_folder outer, const struct layout_folder *inner,
                              const struct layout_folder *spared, const char *why,
-                             struct left_out *named)
+                             struct outside *outside)
 {
     while (outer.len < inner->len) {
         struct layout_folder next = *inner;
@@ -146,7 +124,7 @@ static void leave_out_beside(struct layout *self, struct archive *archive,
             if (is_within(inner, &child))
                 next = child;
             else if (!spared || !is_within(spared, &child))
-                leave_out(self, archive, &child, why, named);
+                leave_out(self, archive, &child, why, outside);
         }
         outer = next;
     }
@@ -170,17 +148,20 @@ static bool find_holder(const struct archive *archive, const struct layout_folde
 }
 
 /* Leaves out what lies beside the way from `outer` to `code`, but for the data of the code. Returns
- * the root of the project: the innermost folder that has both. `folder` is as in layout_spec.
- * Fills `named`, which is to be ended by finish_left_out(). */
+ * the root of the project: the innermost folder that has both. Fills `outside`, whose `beside`
+ * the project takes over. */
 static struct layout_folder keep_code(struct layout *self, struct archive *archive,
                                       struct layout_folder outer, const struct layout_folder *code,
-                                      bool has_given_tests, const char *folder,
-                                      struct left_out *named)
+                                      bool has_given_tests, const struct layout_spec *spec,
+                                      struct outside *outside)
 {
-    *named = (struct left_out){.strip = outer.len + (outer.len > 0)};
+    const char *folder = spec->folder;
+    *outside = (struct outside){
+        .beside = {.strip = outer.len + (outer.len > 0), .keeps_folder = spec->keeps_folder},
+        .has_given_tests = has_given_tests};
     struct layout_folder root = *code;
     if (folder && find_holder(archive, &outer, folder, &root)) {
-        leave_out_beside(self, archive, outer, &root, NULL, "beside the project", named);
+        leave_out_beside(self, archive, outer, &root, NULL, "beside the project", outside);
         return root;
     }
     __attribute__((cleanup(layout_data_fini))) struct layout_data data;
@@ -192,7 +173,7 @@ static struct layout_folder keep_code(struct layout *self, struct archive *archi
             if (is_within(code, &child))
                 next = child;
             else if (!folder && !layout_data_has(&data, &child))
-                leave_out(self, archive, &child, "beside the code", named);
+                leave_out(self, archive, &child, "beside the code", outside);
             else if (outer.len < root.len)
                 root = outer;
         }
@@ -243,11 +224,11 @@ static int add_student(struct layout *self, struct archive *archive,
         return REFUSED("archive-too-many-projects", "the archive has more than %d projects",
                        LAYOUT_PROJECTS_MAX);
     struct layout_folder home = layout_home(archive, student);
-    struct left_out left_out;
+    struct outside outside;
     struct layout_folder root =
-        keep_code(self, archive, *student, &home, has_given_tests, spec->folder, &left_out);
+        keep_code(self, archive, *student, &home, has_given_tests, spec, &outside);
     struct layout_project *project = add_project(self, archive, &root, student, NULL);
-    project->left_out = finish_left_out(&left_out);
+    project->beside = outside.beside;
     if (spec->download)
         name_student(self, project, student, spec->download);
     return 0;
@@ -334,12 +315,12 @@ static void add_whole(struct layout *self, struct archive *archive, struct way *
     else if (way->may_be_class && spec->layout == INTAKE_LAYOUT_AUTO)
         layout_note_add(&self->remarks, "", 0,
                         "one project; if each of its folders is a project, set layout to class");
-    struct left_out left_out;
+    struct outside outside;
     struct layout_folder root = keep_code(self, archive, layout_top(archive), &way->at,
-                                          spec->has_tests, spec->folder, &left_out);
+                                          spec->has_tests, spec, &outside);
     struct layout_project *project =
         add_project(self, archive, &root, way->is_named ? &way->named : &way->at, spec->name);
-    project->left_out = finish_left_out(&left_out);
+    project->beside = outside.beside;
 }
 
 static bool is_download(const struct layout_spec *spec)
@@ -453,6 +434,7 @@ void layout_fini(struct layout *self)
         free(self->projects[i].failure);
         free(self->projects[i].source);
         free(self->projects[i].left_out);
+        layout_beside_fini(&self->projects[i].beside);
         student_facts_fini(&self->projects[i].student);
     }
     json_decref(self->names);

@@ -10,8 +10,8 @@
  *
  * A project's root is where its code is: within its folder the only one with Python is looked into,
  * unless it is a package, which is imported by its name, or its data lies beside it. What does not
- * belong to a project (__MACOSX, .git, virtual environments, caches, other files beside the code) is
- * skipped and named.
+ * belong to a project (__MACOSX, .git, virtual environments, caches) is skipped and named. Other
+ * files beside the code are stored with the project, but are no part of it.
  */
 #ifndef INTAKE_LAYOUT_H
 #define INTAKE_LAYOUT_H
@@ -42,12 +42,24 @@ struct layout_notes {
     size_t more; /* rows that did not fit */
 };
 
+/* The files of a submission that are no part of its project (bundle/beside.h). */
+struct layout_beside {
+    struct archive_entry *entries; /* copies, in tree order; the skipped ones cannot be stored */
+    size_t count, capacity;
+    size_t strip;       /* the length of the student's folder in each path, with its slash */
+    bool keeps_folder;  /* as in layout_spec */
+    struct buf dropped; /* the names of the skipped entries */
+    size_t more;        /* names that did not fit */
+    char *why;          /* the first skipped entry, with the cause; or NULL */
+};
+
 struct layout_project {
     char *name;   /* safe in paths and URLs, unique here without regard to case; UTF-8 */
     char *folder; /* where its root is in the archive, "" for the top */
     size_t first; /* its entries: archive->entries[first .. end-1] that are not skipped */
     size_t end;
     size_t strip;        /* bytes to drop from the front of each path */
+    uint64_t entry_count; /* kept, with folders */
     uint32_t file_count; /* kept files and links, folders not counted */
     uint32_t python_count; /* of them Python files */
     uint32_t test_count;   /* of those, named like test modules */
@@ -56,9 +68,11 @@ struct layout_project {
     char *failure;       /* why it cannot run although the others can; NULL for none */
     const char *reason;  /* static, kebab-case; set with `failure` */
     char *source;        /* what a course platform called it: "Ana_41234_…"; NULL for none */
-    /* The files and folders beside its code, for people: "report.pdf, video/ and 3 more". Paths
+    struct layout_beside beside;
+    /* The files beside its code that cannot be stored, for people: "a.mp4, b.mp4 and 3 more". Paths
      * start at the student's folder. NULL for none. */
     char *left_out;
+    bool has_autograder; /* a file is named like Gradescope's script */
     bool is_tests;       /* the instructor's, of a class: the last one, and no project */
     struct student_facts student; /* its texts are owned */
 };
@@ -121,6 +135,8 @@ struct layout_spec {
     /* The key `folder` of the instructor's tests, or NULL. Nothing beside that folder, or else
      * beside the code, is left out. */
     const char *folder;
+    bool keeps_folder; /* the folders around the code are stored even if they hold nothing else */
+    bool needs_all;    /* files beside the code that exceed a limit fail the project */
     bool overlay;   /* one tree to lay over others: no search for projects */
     const struct layout_download *download; /* borrowed; NULL for none */
     bool whole; /* one project, and its top is the archive's: a repository */
@@ -137,6 +153,17 @@ int layout_find(struct layout *self, struct archive *archive, const struct layou
                 struct err *err) ERR_CHECKED;
 
 void layout_fini(struct layout *self);
+
+/* Leaves out one of `self->entries`. `why` follows its name in a message, and is copied. */
+void layout_beside_drop(struct layout_beside *self, struct archive_entry *entry, const char *why);
+
+/* Returns the bytes to drop from the front of each path of the stored submission. Folders that only
+ * wrap it are dropped, unless `keeps_folder` is set. */
+size_t layout_beside_top(const struct layout_project *project);
+
+/* Call it once the project is written. Adds the stored files beside it to its counts, and names the
+ * others in `left_out` and in a remark. */
+void layout_beside_finish(struct layout *self, struct layout_project *project);
 
 /* Adds a row, copying `len` bytes of `path` and `why`; counts it only where the list is full. */
 void layout_note_add(struct layout_notes *notes, const char *path, size_t len, const char *why);

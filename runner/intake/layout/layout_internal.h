@@ -132,6 +132,15 @@ bool layout_is_gradescope(const struct archive *archive, const struct layout_fol
 void layout_read_gradescope(struct layout_download *self, const struct archive *archive,
                             const struct layout_folder *folder);
 
+/* Adds the files and links of `what` that are not skipped. */
+void layout_beside_add(struct layout_beside *self, const struct archive *archive,
+                       const struct layout_folder *what);
+void layout_beside_fini(struct layout_beside *self);
+
+/* Drops the files beside the code that cannot be stored. The projects must be counted, and together
+ * be within the limits. */
+void layout_beside_admit(struct layout *self, const struct layout_spec *spec);
+
 /* Counts what is kept and holds it against the limits; fails single projects, remarks on twins;
  * looks for the paths of `spec`. */
 int layout_tally(struct layout *self, const struct archive *archive, const struct layout_spec *spec,

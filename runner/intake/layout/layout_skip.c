@@ -1,5 +1,6 @@
 /* What never belongs to a project: other tools' data, virtual environments, caches. */
 #include "proto/base/folders.h"
+#include "runner/intake/bundle/beside.h"
 #include "runner/intake/layout/layout_internal.h"
 
 #include <string.h>
@@ -59,6 +60,13 @@ static const char *why_file(const struct layout_folder *file)
     return NULL;
 }
 
+static bool is_reserved(const struct layout_folder *child)
+{
+    const char *base;
+    size_t len = layout_base(child, &base);
+    return is_one_of(base, len, (const char *const[]){BESIDE_FOLDER}, 1);
+}
+
 static void skip(struct archive *archive, const struct layout_folder *what,
                  struct layout_notes *ignored, const char *why)
 {
@@ -92,6 +100,8 @@ static void skip_in(struct archive *archive, const struct layout_folder *folder,
         const char *why = is_folder || is_link ? why_folder(archive, &child) : NULL;
         if (!why && !is_folder)
             why = why_file(&child);
+        if (!why && is_reserved(&child))
+            why = "the name is reserved";
         if (why)
             skip(archive, &child, ignored, why);
         else if (is_folder)

@@ -4,6 +4,7 @@
 #include "runner/intake/archive/name.h"
 #include "runner/intake/layout/fold.h"
 #include "runner/intake/layout/layout_internal.h"
+#include "runner/intake/layout/wanted.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -14,7 +15,6 @@
 struct tally {
     const struct archive *archive;
     const struct archive_limits *limits;
-    uint64_t entry_count; /* kept, of the project at hand */
 };
 
 static const char *within(const struct layout_project *project, const struct archive_entry *entry,
@@ -28,7 +28,7 @@ static void count_entry(struct tally *self, struct layout_project *project,
                         const struct archive_entry *entry)
 {
     char shown[NAME_SHOW_MAX];
-    self->entry_count++;
+    project->entry_count++;
     if (entry->kind == ARCHIVE_FOLDER)
         return;
     project->file_count++;
@@ -37,6 +37,7 @@ static void count_entry(struct tally *self, struct layout_project *project,
     unsigned python = layout_python(base, strlen(base));
     project->python_count += python != 0;
     project->test_count += (python & LAYOUT_TESTS) != 0;
+    project->has_autograder |= strcmp(base, WANTED_AUTOGRADER) == 0;
     documents_note(&project->documents, base);
     /* Sizes are declared by strangers: a sum that would wrap stays at the top. */
     if (__builtin_add_overflow(project->size_bytes, entry->size_bytes, &project->size_bytes))
@@ -65,7 +66,6 @@ static char *explain_fault(const struct tally *self, const struct archive_entry 
 static void count_project(struct tally *self, struct layout_project *project)
 {
     const struct archive_limits *limits = self->limits;
-    self->entry_count = 0;
     for (size_t i = project->first; i < project->end; i++) {
         const struct archive_entry *entry = &self->archive->entries[i];
         if (entry->skipped)
@@ -75,10 +75,10 @@ static void count_project(struct tally *self, struct layout_project *project)
         if (entry->path_len > project->strip)
             count_entry(self, project, entry);
     }
-    if (self->entry_count > limits->project_entry_count)
+    if (project->entry_count > limits->project_entry_count)
         layout_project_fail(project, "archive-too-many-entries",
                             mem_printf("%s has %" PRIu64 " entries; a project may have %" PRIu32, project->name,
-                                       self->entry_count, limits->project_entry_count));
+                                       project->entry_count, limits->project_entry_count));
     if (project->size_bytes > limits->project_bytes)
         layout_project_fail(project, "archive-too-large",
                             mem_printf("%s has %" PRIu64 " MiB; a project may have %" PRIu64, project->name,
@@ -181,6 +181,8 @@ int layout_tally(struct layout *self, const struct archive *archive, const struc
     for (size_t i = 0; i < self->project_count; i++)
         count_project(&tally, &self->projects[i]);
     int rc = check_total(self, limits, err);
+    if (!rc)
+        layout_beside_admit(self, spec);
     if (!rc)
         rc = layout_refuse_single(self, err);
     if (!rc)

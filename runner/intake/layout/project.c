@@ -4,6 +4,7 @@
 #include "runner/intake/layout/project.h"
 
 #include "proto/base/mem.h"
+#include "runner/intake/bundle/beside.h"
 #include "runner/intake/layout/spelling.h"
 
 #include <stdio.h>
@@ -15,6 +16,7 @@ struct writing {
     struct layout_project *project;
     struct bundle_writer *writer;
     struct inflate *inflate;
+    size_t top; /* layout_beside_top(), before any file was found damaged */
     struct tar_item item;
     char previous_path[ARCHIVE_PATH_MAX + 1];
     char buffer[READ_BYTES];
@@ -135,6 +137,108 @@ static int add_entries(struct writing *self, const struct archive *archive,
     return rc || project->failure ? rc : add_spellings(self, spellings, NULL, err);
 }
 
+/* ---- the files beside the code --------------------------------------------------------------- */
+
+static int open_beside(struct writing *self, const struct archive *archive,
+                       struct inflate_sources from, struct err *err)
+{
+    const struct layout_beside *beside = &self->project->beside;
+    const struct archive view = {
+        .entries = beside->entries, .count = beside->count, .data_bytes = archive->data_bytes};
+    inflate_free(self->inflate);
+    self->inflate = inflate_new(&view, 0, view.count, from, err);
+    return self->inflate ? 0 : err->code;
+}
+
+/* Returns 1 if the entry can be stored, 0 for a link that leads outside, or an error. */
+static int try_entry(struct writing *self, const struct archive_entry *entry, struct err *err)
+{
+    ssize_t got = inflate_next(self->inflate, entry, err);
+    if (!got && entry->kind == ARCHIVE_LINK) {
+        const char *path = entry->path + self->top;
+        int rc = read_target(self, entry, err);
+        return rc > 0 ? layout_link_stays(path, self->item.target) : rc;
+    }
+    if (!got)
+        while ((got = inflate_read(self->inflate, self->buffer, READ_BYTES, err)) > 0)
+            continue;
+    return got < 0 ? (int)got : 1;
+}
+
+/* Reads the files once before the bundle is begun, since a damaged one must not fail the project.
+ */
+static int drop_damaged(struct writing *self, struct err *err)
+{
+    struct layout_beside *beside = &self->project->beside;
+    self->top = layout_beside_top(self->project);
+    for (struct archive_entry *at = beside->entries; at < beside->entries + beside->count; at++) {
+        struct err why = ERR_INIT;
+        int rc = at->skipped ? 1 : try_entry(self, at, &why);
+        if (rc < 0 && rc != ERR_UNPROCESSABLE)
+            return (*err = why).code;
+        if (rc <= 0)
+            layout_beside_drop(beside, at,
+                               rc ? inflate_fault(self->inflate)->why
+                                  : "is a link that leads out of the submission");
+    }
+    return 0;
+}
+
+static int add_root(struct writing *self, size_t top, struct err *err)
+{
+    const struct layout_project *project = self->project;
+    int rc = add_folders(self, BESIDE_ROOT, err);
+    self->item = (struct tar_item){.kind = ARCHIVE_LINK, .path = BESIDE_ROOT};
+    snprintf(self->item.target, sizeof self->item.target, "%s",
+             top < project->strip ? project->folder + top : ".");
+    return rc ? rc : bundle_writer_item(self->writer, &self->item, err);
+}
+
+static int add_beside(struct writing *self, size_t top, struct err *err)
+{
+    const struct layout_beside *beside = &self->project->beside;
+    int rc = 0;
+    strcpy(self->previous_path, BESIDE_ROOT);
+    for (size_t i = 0; !rc && i < beside->count; i++) {
+        owned_mem char *path = beside->entries[i].skipped
+                                   ? NULL
+                                   : mem_printf(BESIDE_FILES "/%s", beside->entries[i].path + top);
+        rc = path ? add_entry(self, &beside->entries[i], path, err) : 0;
+    }
+    return rc;
+}
+
+static bool has_beside(const struct layout_project *project)
+{
+    for (size_t i = 0; i < project->beside.count; i++)
+        if (!project->beside.entries[i].skipped)
+            return true;
+    return false;
+}
+
+/* ---- the whole submission -------------------------------------------------------------------- */
+
+static int add_all(struct writing *self, const struct archive *archive, struct inflate_sources from,
+                   struct spelling_list *spellings, struct err *err)
+{
+    const struct layout_project *project = self->project;
+    if (has_beside(project) && (open_beside(self, archive, from, err) || drop_damaged(self, err)))
+        return err->code;
+    size_t top = layout_beside_top(project);
+    if (has_beside(project) || (project->beside.keeps_folder && top < project->strip)) {
+        self->writer->is_listed = false;
+        if (add_root(self, top, err))
+            return err->code;
+    }
+    inflate_free(self->inflate);
+    self->inflate = inflate_new(archive, project->first, project->end, from, err);
+    if (!self->inflate || add_entries(self, archive, spellings, err))
+        return err->code;
+    if (project->failure || !has_beside(project))
+        return 0;
+    return open_beside(self, archive, from, err) ? err->code : add_beside(self, top, err);
+}
+
 int project_write(struct layout_project *project, const struct archive *archive,
                   struct inflate_sources from, bool is_exact, struct bundle_writer *writer,
                   struct err *err)
@@ -145,9 +249,7 @@ int project_write(struct layout_project *project, const struct archive *archive,
     self->writer = writer;
     int rc = is_exact ? 0 : spelling_find(&spellings, project, archive, from, err);
     if (!rc)
-        self->inflate = inflate_new(archive, project->first, project->end, from, err);
-    if (!rc)
-        rc = self->inflate ? add_entries(self, archive, &spellings, err) : err->code;
+        rc = add_all(self, archive, from, &spellings, err);
     inflate_free(self->inflate);
     spelling_fini(&spellings);
     if (rc != ERR_UNPROCESSABLE)

@@ -1,4 +1,4 @@
-"""A student's files in the API and in the viewer: notebooks, downloads, and files that were left out at the upload."""
+"""A student's files in the API and in the viewer: notebooks, downloads, and files beside the code."""
 from __future__ import annotations
 
 from pathlib import Path
@@ -43,11 +43,11 @@ def evaluate_class(node: Node, files: dict[str, bytes]) -> str:
     return evaluate(node, "/evaluation", files, ("tests", "tests.zip", zips.of_files(TESTS)), ("layout", "class"))
 
 
-def left_out(node: Node, id: str, *projects: str) -> list[str | None]:
+def list_files(node: Node, id: str, *projects: str) -> list[list[str]]:
     lists = [ask(node, STAFF, "GET", quote(f"/evaluation/{id}/code/{project}")).json() for project in projects]
     for listed in lists:
         check(described(), {"$ref": "#/Files"}, listed)
-    return [listed["left_out"] for listed in lists]
+    return [[file["path"] for file in listed["files"]] for listed in lists]
 
 
 def in_folder(folder: str, files: dict[str, bytes]) -> dict[str, bytes]:
@@ -70,27 +70,26 @@ def fixture_course(school: Node) -> Course:
     return course
 
 
-def test_a_class_names_each_students_files_through_reruns(school: Node) -> None:
-    metadata = {f"Ana/._{number}": b"" for number in range(300)}  # more than the list `ignored` holds
-    scans = {f"scan-{number:03}.jpg": b"" for number in range(100)}
-    id = evaluate_class(school, {**metadata, **in_folder("Ana", CODE), **in_folder("Eva", {**CODE, **scans}),
-                                 **in_folder("Rui", {**CODE, "report.pdf": b"", "video/demo.mp4": b""})})
-    many = ", ".join(list(scans)[:28]) + " and 72 more"
-    assert left_out(school, id, "Ana", "Eva", "Rui") == [None, many, "report.pdf, video/"]
+def test_a_class_has_each_students_files_through_reruns(school: Node) -> None:
+    rui = {**CODE, "report.pdf": b"", "video/demo.mp4": b""}
+    id = evaluate_class(school, {**in_folder("Ana", CODE), **in_folder("Eva", {**CODE, "scan.jpg": b""}),
+                                 **in_folder("Rui", rui)})
+    assert list_files(school, id, "Ana", "Eva", "Rui") == [["calc.py"], [*CODE, "scan.jpg"], [*rui]]
     late = {**in_folder("Ana", {**CODE, "late.pdf": b""}), **in_folder("Eva", CODE)}
     again = evaluate(school, f"/evaluation/{id}/rerun", late)
-    assert left_out(school, again, "Ana", "Eva", "Rui") == ["late.pdf", None, "report.pdf, video/"]
+    assert list_files(school, again, "Ana", "Eva", "Rui") == [[*CODE, "late.pdf"], ["calc.py"], [*rui]]
 
 
-def test_an_assignment_names_them_through_corrected_tests(school: Node, course: Course) -> None:
+def test_an_assignment_has_them_through_corrected_tests(school: Node, course: Course) -> None:
     moodle = downloads.zipped(downloads.moodle_flat({"Rui Costa": {**CODE, "report.pdf": b""}}))
     assert course.ask("POST", course.path + "/download", [("file", "all.zip", moodle)]).json()["handed_in"] == 3
     course.wait_marked()
-    assert left_out(school, course.id, "Eva", "Rui Costa") == [f"{HOSTILE}.pdf", "report.pdf"]
+    whole = [[*CODE, f"{HOSTILE}.pdf"], [*CODE, "report.pdf"]]
+    assert list_files(school, course.id, "Eva", "Rui Costa") == whole
     corrected = zips.of_files({**TESTS, "tests/test_more.py": "def test_more(): assert 0"})
     assert course.ask("POST", course.path + "/tests", [("tests", "tests.zip", corrected)]).status == 200
     assert all(mark and mark < 20 for mark in course.wait_marked().values())
-    assert left_out(school, course.id, "Eva", "Rui Costa") == [f"{HOSTILE}.pdf", "report.pdf"]
+    assert list_files(school, course.id, "Eva", "Rui Costa") == whole
 
 
 def test_a_download_is_whole_and_never_rendered(course: Course) -> None:
@@ -116,7 +115,9 @@ def test_the_viewer_with_the_keyboard(chromium: Browser, course: Course) -> None
         pytest.fail(f"Tab does not reach {name}")
 
     page = chromium.open(f"http://{course.node.address}/hand-in#{course.links['Eva']}")
-    page.get_by_text(f"Left out at the upload, and not stored: {HOSTILE}.pdf").wait_for()
+    page.get_by_role("group", name="code/calc.py").wait_for()
+    press(page, f"{HOSTILE}.pdf")
+    page.get_by_text("%PDF").wait_for()
     page = chromium.open(f"http://{course.node.address}/hand-in#{course.links['Ana']}")
     page.get_by_role("group", name="calc.py").wait_for()
     for path in ("data/all.bin", "page #1 é.html"):
