@@ -703,7 +703,7 @@ def test_inspect_says_what_is_understood_of_a_zip(tmp_path: pathlib.Path) -> Non
     assert auto.returncode == 0, auto.stderr
     assert "one project; if each of its folders is a project, set layout to class" in auto.stdout
     several = client("inspect", "--all", "--layout", "class", str(path)).stdout
-    assert "2 projects: one per folder" in several and "ana/r.pdf: beside the code, left out" in several
+    assert "2 projects: one per folder" in several and "r.pdf" not in several  # it is stored
     assert "tests: the instructor's tests; they run in every project" in several
     assert several.count("  tests         the instructor's\n") == 2 and "no tests found" not in several
     rows = [json.loads(line) for line in
