@@ -102,7 +102,9 @@ static void warn_of_node(json_t *warnings, const json_t *node)
              " could not compare its data with all other nodes: its results may be missing or out "
              "of date");
     if (strcmp(state, "full") == 0)
-        warn(warnings, name_of(node), " has a full disk: it accepts no work until space is freed");
+        warn(warnings, name_of(node),
+             " has a full disk: it accepts no work until space is freed; disk_advice in its log says "
+             "what to delete");
     if (is_there && json_is_false(json_object_get(node, "reachable")))
         warn(warnings, name_of(node),
              " is alive, but the link to it from this node is broken: allow TCP and UDP between "

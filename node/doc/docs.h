@@ -76,6 +76,10 @@ struct docs {
      * clock; 0: of none. May be NULL. */
     uint64_t (*evicted_ms)(void *arg);
 
+    /* Says whether the evaluation is a class whose files this node does not evict. Unlike with
+     * `is_kept`, they may have been evicted earlier, so their absence is no loss. May be NULL. */
+    bool (*keeps_class)(void *arg, uint64_t id);
+
     /* Of a document that is absent or not final; `created_ms` is 0 if unknown. May be NULL. */
     enum docs_loss (*loss)(void *arg, uint64_t id, uint64_t created_ms);
 

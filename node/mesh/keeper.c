@@ -65,7 +65,8 @@ bool keeper_is_unwanted(const struct mesh *self, const struct docs_info *info)
     if (self->is_short || info->is_gone)
         return true;
     return info->is_final && !info->is_kept && docs->evicted_ms &&
-           info->created_ms < docs->evicted_ms(docs->arg);
+           info->created_ms < docs->evicted_ms(docs->arg) &&
+           !(docs->keeps_class && docs->keeps_class(docs->arg, info->id));
 }
 
 static size_t count_fetches(const struct mesh *self)

@@ -21,7 +21,7 @@ int backend_check_ready(const struct backend *self, struct err *err)
                           "some records on the disk of this node are damaged");
     if (space_is_short(self->config.space))
         return err_refuse(err, ERR_UNAVAILABLE, "disk-full",
-                          "the disk of this node is full, and nothing more can be deleted");
+                          "the disk of this node is full, and the node cannot free enough space");
     return 0;
 }
 

@@ -112,6 +112,13 @@ static uint64_t evicted_ms(void *arg)
     return store_evicted_before_ms(((const struct store *)arg)->evicted_s);
 }
 
+static bool keeps_class(void *arg, uint64_t id)
+{
+    const struct store *self = arg;
+    struct entry *entry = entries_find(&self->entries, id);
+    return entry && store_keeps_class(self, entry);
+}
+
 static enum docs_loss loss(void *arg, uint64_t id, uint64_t created_ms)
 {
     const struct store *self = arg;
@@ -134,6 +141,7 @@ void store_docs(struct store *self, struct docs *out)
                          .has_blob_as = has_blob_as,
                          .inventory = store_find_inventory,
                          .evicted_ms = evicted_ms,
+                         .keeps_class = keeps_class,
                          .loss = loss,
                          .arg = self};
 }

@@ -165,8 +165,8 @@ static int part_begin(void *state, const struct http_form_part *part, struct err
         return err->code;
     if (self->receiver.form.field < SUBMIT_ARCHIVES && self->needs_space && !has_disk_space(self))
         return err_refuse(err, ERR_UNAVAILABLE, "disk-full",
-                          "the disk of this node has no room for this upload, and nothing more "
-                          "can be deleted");
+                          "the disk of this node has no room for this upload, and the node "
+                          "cannot free enough space");
     return 0;
 }
 

@@ -194,6 +194,18 @@ def test_two_of_three_replicas_leave(tmp_path: Path, spares: int) -> None:
         assert "degraded" not in document
 
 
+def test_a_node_that_has_evicted_newer_files_takes_copies_of_classes(tmp_path: Path) -> None:
+    with Mesh(tmp_path, 2, ["--slots", "1"], start=False) as mesh:
+        first, late = mesh.nodes
+        mesh.start(first)
+        tests = zips.of_files({"test_given.py": zips.passing(1)})
+        first.wait_done(first.submit(a_class(), fields=[("tests", "tests.zip", "application/zip", tests)]))
+        Path(late.data).mkdir(mode=0o700, parents=True, exist_ok=True)
+        Path(late.data, "EVICTED").touch()
+        mesh.start(late)
+        mesh.wait(lambda: files(late) == files(first) != set(), "the files to be copied", 60)
+
+
 def test_what_has_expired_on_one_node(tmp_path: Path) -> None:
     """Its files are not restored there, and a new node without --keep gets all of the evaluation."""
     with Mesh(tmp_path, 3, ["--slots", "1"], start=False) as mesh:
