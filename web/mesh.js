@@ -76,7 +76,9 @@ const lossList = ({ name, losses }) =>
 // The command for one more node of this mesh: beside the others if they listen on the loopback interface, else on
 // another machine.
 function joining(nodes, self) {
-  const { program, cluster, key_file, token_file, hosts } = self.setup;
+  const { program, cluster, token_file, hosts } = self.setup;
+  const needsKey = token_file && !self.setup.key_file;
+  const key_file = needsKey ? 'mesh.key' : self.setup.key_file;
   const host = self.mesh.replace(/:\d+$/, '');
   const isLocal = /^(127\.|\[::1\])/.test(host);
   const port =
@@ -89,13 +91,18 @@ function joining(nodes, self) {
     isLocal && ['--uid-base', String(port * NODE_UIDS)],
     isLocal && self.sandbox === 'none' && '--allow-unsandboxed',
     key_file && ['--key-file', key_file],
-    token_file ? ['--token-file', token_file] : !isLocal && '--open',
+    token_file ? ['--token-file', token_file] : (!isLocal || hosts.length > 0) && '--open',
     cluster !== 'testmesh' && ['--cluster', cluster],
     ...hosts.map(name => ['--host', name]),
     ['--join', self.mesh],
   ];
   return [
     make('h2', {}, 'Add a node'),
+    needsKey &&
+      quiet(
+        'A node with tokens needs a mesh key to have peers. Create one with ' +
+          '"(umask 077 && openssl rand -hex 32 >mesh.key)", and restart this node with --key-file mesh.key.',
+      ),
     quiet(
       isLocal
         ? 'This mesh listens on the loopback interface. Run this on its machine, as the user of its nodes:'
