@@ -247,7 +247,8 @@ static int put_variables(const struct repro *self, struct buf *out, struct err *
  * own_plugins, need testmesh's runner (runner/formats/__main__.py). */
 static bool needs_format_runner(const struct repro *self)
 {
-    owned_mem char *formats_folder = mem_printf("%s/project/.testmesh-formats", self->folder);
+    owned_mem char *formats_folder = mem_printf("%s/project/%s/.testmesh-formats", self->folder,
+                                                self->start != NULL ? self->start : ".");
     return self->parts->describe_zip != NULL &&
            (self->own_plugins != NULL || file_exists(formats_folder));
 }
