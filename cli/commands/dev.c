@@ -5,6 +5,7 @@
 #include "cli/commands/run.h"
 #include "cli/pack.h"
 #include "cli/verb.h"
+#include "cli/withheld.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 
@@ -57,6 +58,9 @@ static const struct opt_table table = {
 static int make_upload(const struct dev_options *options, const struct cli_parts *parts,
                        struct pack *pack, struct err *err)
 {
+    static const struct opt_list none = {0};
+    static const struct withheld_spec as_run = {.included = &none};
+    pack->withhold = &as_run;
     if (options->path != NULL)
         return pack_folders(pack, (char *[]){options->path}, 1, err);
     pack->path = pack_new_file(parts->samples, parts->samples_len, err);
