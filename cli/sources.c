@@ -43,7 +43,7 @@ static int write_project(struct http_client *http, const char *id, const char *p
     }
     owned_mem char *target = mem_printf("%s/%s", folder, project);
     tally->written++;
-    return unpack_bundle(target, &answer.body, (struct unpack_overlay){0}, err);
+    return unpack_bundle(target, &answer.body, (struct unpack_overlay){.is_whole = true}, err);
 }
 
 int sources_write(struct http_client *http, const json_t *document, const char *folder,

@@ -154,7 +154,9 @@ int unpack_bundle(const char *folder, const struct buf *bundle, struct unpack_ov
                                 overlay.placement != NULL ? overlay.placement : "",
                                 overlay.reserves_names ? "--reserve" : "--no-reserve",
                                 overlay.tests != NULL ? "--scripts" : "--no-scripts",
-                                overlay.replaces_tests ? "--replace-tests" : "--",
+                                overlay.is_whole         ? "--whole"
+                                : overlay.replaces_tests ? "--replace-tests"
+                                                         : "--",
                                 folder,
                                 project_layer.path,
                                 project_layer.hash,

@@ -42,6 +42,7 @@ struct unpack_overlay {
     const char *placement;   /* the rules of runner/intake/given/placement.h, or NULL */
     bool replaces_tests;     /* the project's own folder of tests is deleted */
     bool reserves_names;     /* see runner/intake/given/reserved.h */
+    bool is_whole;           /* without tests: also the files beside the code, as handed in */
 };
 
 /* Unpacks a bundle into `folder`, which must not exist. Errors: ERR_UNPROCESSABLE, ERR_IO. */

@@ -476,7 +476,7 @@ void doubts_find_disclaimers(struct summary *summary, const struct doc *doc)
         const struct doc_ignored *row = &doc->req->remarks[i];
         enum message message = message_identify(row->code, NULL);
         if (message == MESSAGE_TESTS_CHANGED || message == MESSAGE_NEWER_EVALUATION ||
-            message == MESSAGE_OTHER_FOLDER)
+            message == MESSAGE_OTHER_FOLDER || message == MESSAGE_FILES_LEFT_OUT)
             append_warning(&self, message_code(message), row->path, mem_strdup(row->why));
     }
     struct doc_sets sets = doc_own_sets(doc);
