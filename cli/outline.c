@@ -115,11 +115,10 @@ json_t *outline_projects(char *const *folders, size_t count, struct err *err)
         return NULL;
     __attribute__((cleanup(unpack_fini))) struct unpack unpack = {0};
     struct err failure = ERR_INIT;
-    int rc = unpack_find(&unpack, pack.path, &(struct unpack_spec){.layout = "auto"}, &failure);
-    if (rc != 0 && rc != ERR_UNPROCESSABLE) {
-        *err = failure;
-        return NULL;
-    }
-    json_t *projects = json_object_get(unpack.found, "projects");
-    return projects != NULL ? json_incref(projects) : json_array();
+    if (unpack_find(&unpack, pack.path, &(struct unpack_spec){.layout = "auto"}, &failure) == 0)
+        return json_incref(json_object_get(unpack.found, "projects"));
+    if (strcmp(err_name(&failure), UNPACK_FAULTY) == 0) /* such as an archive without its content */
+        return json_array();
+    err_set(err, failure.code, "cannot tell one project from a class: %s", failure.text);
+    return NULL;
 }

@@ -7,8 +7,8 @@
 #include "proto/base/err.h"
 #include "proto/base/json.h"
 
-/* Returns the array "projects" of runner/intake/manifest.h, owned; it is empty if a node would
- * refuse the zip. Returns NULL on errors: ERR_IO, and those of unpack_find(). */
+/* Returns the array "projects" of runner/intake/manifest.h, owned; it is empty for a single project
+ * with a faulty file. Returns NULL on errors: ERR_IO, and those of unpack_find(). */
 json_t *outline_projects(char *const *folders, size_t count, struct err *err) ERR_CHECKED;
 
 #endif

@@ -9,6 +9,7 @@
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/base/path.h"
+#include "proto/base/str.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -32,8 +33,11 @@ static json_t *run_helper(const char *const *argv, struct err *err)
     const json_t *reported_error = json_object_get(answer, "error");
     if (rc == 0 && answer != NULL)
         return answer;
+    const char *reason = json_in_str(reported_error, "reason", "");
+    bool is_faulty =
+        str_starts_with(reason, "archive-") && !str_starts_with(reason, "archive-too-many");
     if (reported_error != NULL)
-        err_refuse(err, ERR_UNPROCESSABLE, NULL, "%s",
+        err_refuse(err, ERR_UNPROCESSABLE, is_faulty ? UNPACK_FAULTY : NULL, "%s",
                    json_in_str(reported_error, "text", "refused"));
     else
         err_set(err, rc != 0 ? failure.code : ERR_INTERNAL, "unpacking: %s",

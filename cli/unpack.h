@@ -9,6 +9,10 @@
 #include "proto/base/json.h"
 #include "proto/base/opt.h"
 
+/* The `reason` of an error if the upload is refused for a faulty file. In a class, such a file
+ * fails only its own project. */
+#define UNPACK_FAULTY "faulty-file"
+
 struct unpack {
     char *folder;   /* a temporary folder that contains the following paths */
     char *tree;     /* the files of the project that was unpacked last */

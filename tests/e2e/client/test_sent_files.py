@@ -175,6 +175,11 @@ def test_a_class_loses_no_ignored_archive(tmp_path: Path, names: tuple[str, ...]
     assert not unsent(folder)
 
 
+def test_a_large_ignored_archive_beside_the_code_stays(tmp_path: Path) -> None:
+    folder = write(tmp_path / "shop", {".gitignore": "*.zip\n", **below("code", TEST), "data/a.zip": "x" * (5 << 20)})
+    assert unsent(folder) == {"data/"}
+
+
 def test_several_projects_of_a_checkout_keep_only_their_secrets(tmp_path: Path) -> None:
     shell(write(tmp_path / "all", below("shop", KEPT) | below("bank", KEPT)), COMMIT)
     folder = write(tmp_path / "all", {"shop/.env": "", "shop/a.csv": ""})
