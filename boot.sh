@@ -766,8 +766,7 @@ verb_test() {
 # Files that were added after data format 1 keep the rules; clang-tidy reads how each file is compiled.
 verb_lint() {
     TESTMESH_PROGRAM='' set_up deps/debian-test-base.txt deps/debian-lint.txt
-    # Node.js from elsewhere brings its own npm, and conflicts with Debian's.
-    command -v npm >/dev/null || install_packages deps/debian-npm.txt
+    command -v npm >/dev/null || die "lint needs Node.js 26 with npm, for ESLint; Debian's Node.js is too old"
     cmake --preset debug </dev/null >"$state/lint.log" 2>&1 || {
         tail -n 20 "$state/lint.log" >&2
         die "the debug build cannot be configured; the full output is in $state/lint.log"

@@ -33,6 +33,10 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      # For ESLint.
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - uses: actions/checkout@v4
         with:
           # The upgrade tests build earlier releases, and lint looks up the files of the first one.

@@ -29,7 +29,7 @@ struct backend_facts {
     const char *version;
     const char *tier_text;             /* the sandbox, in words */
     const char *python;                /* "3.11.7, 3.12.1" */
-    const char *installer;             /* "uv 0.13.9" */
+    const char *installer;             /* "uv 0.14.1" */
     const char *key_file, *token_file; /* absolute paths, or NULL */
     const struct opt_list *hosts;
 };

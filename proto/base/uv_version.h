@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-#define UV_VERSION_TESTED "0.13.9" /* as in deps/python-tools.txt */
+#define UV_VERSION_TESTED "0.14.1" /* as in deps/python-tools.txt */
 #define UV_VERSION_WARNING                                                                         \
     "this uv is older than the tested " UV_VERSION_TESTED                                          \
     ", so installations may fail: upgrade it (pip install --upgrade uv)"

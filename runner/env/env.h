@@ -361,7 +361,7 @@ bool env_store_has_jails(const struct env_store *self);
 
 /* What the banner and `doctor` tell; borrowed for the life of the store. */
 const struct python *env_store_pythons(const struct env_store *self, size_t *count);
-const char *env_store_installer(const struct env_store *self); /* "uv 0.13.9", "pip 23.0.1" */
+const char *env_store_installer(const struct env_store *self); /* "uv 0.14.1", "pip 23.0.1" */
 const char *env_store_warning(const struct env_store *self);   /* NULL when there is none */
 
 /* What is there, and what was done since the store was opened. */
