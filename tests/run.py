@@ -47,6 +47,7 @@ LOGS = os.path.join(BUILD, "test-logs")
 SECONDS = os.path.join(ROOT, "tests", "seconds.json")  # of the long jobs, which begin first; --record writes it
 LONG_S = 20
 CORES = int(os.environ.get("TESTMESH_JOBS") or len(os.sched_getaffinity(0)))
+CALLERS_PATH = os.environ.get("PATH", "")  # builds use the compiler and CMake that ./boot.sh does
 BUILD_S = 3600
 SILENCE_S = 30  # longest time without a line of progress
 PROGRAM_S = 900  # one cmocka program; the slowest builds environments, 300 s on a busy machine
@@ -168,7 +169,7 @@ def build_preset(preset, targets, options):
     # Optimising doubles the time of the fuzzers' build, which only their long runs repay.
     settings = f"-DTESTMESH_SANITIZE_LEVEL={'g' if options.full else '0'}" if preset == "fuzz" else ""
     script = f'cmake --preset {preset} {settings} && cmake --build --preset {preset} --parallel {CORES} --target "$@"'
-    run_step(f"build-{preset}", ["sh", "-c", script, "sh", *targets])
+    run_step(f"build-{preset}", ["sh", "-c", script, "sh", *targets], dict(os.environ, PATH=CALLERS_PATH))
 
 
 def require(programs, options):

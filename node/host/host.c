@@ -141,7 +141,7 @@ static void on_probed(void *arg, uint32_t seq, enum net_probed how)
 
 static const struct net_events net_events = {.datagram = on_datagram,
                                              .echo = on_datagram,
-                                             .unreachable = on_unreachable,
+                                             .port_closed = on_unreachable,
                                              .frame = on_frame,
                                              .link_down = on_link_down,
                                              .probed = on_probed};

@@ -73,7 +73,7 @@ struct net_events {
     /* A datagram of this very process came back. It may be a replay. */
     void (*echo)(void *arg, const struct net_from *from, const uint8_t *body, size_t len);
     /* The kernel says that nothing listens at `addr` in UDP (ICMP port unreachable). */
-    void (*unreachable)(void *arg, const struct wire_addr *addr);
+    void (*port_closed)(void *arg, const struct wire_addr *addr);
     void (*frame)(void *arg, uint64_t nid, const uint8_t *frame, size_t len);
     void (*link_up)(void *arg, uint64_t nid, const struct net_hello *hello);
     /* After link_up: once. Without it: each time that an attempt to open failed. The frames that

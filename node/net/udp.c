@@ -109,8 +109,8 @@ static bool read_error(struct udp *udp)
             continue;
         struct wire_addr addr = addr_from_socket((struct sockaddr *)&to);
         self->stats.unreachables++;
-        if (self->config.events->unreachable)
-            self->config.events->unreachable(self->config.arg, &addr);
+        if (self->config.events->port_closed)
+            self->config.events->port_closed(self->config.arg, &addr);
     }
     return true;
 }

@@ -99,8 +99,8 @@ static size_t on_header(char *bytes, size_t size, size_t count, void *arg)
 
 /* ---- what came of it ------------------------------------------------------------------------- */
 
-static int unreachable(const struct transport *self, const char *reason, const char *what,
-                       struct err *err)
+static int fail_to_reach(const struct transport *self, const char *reason, const char *what,
+                         struct err *err)
 {
     return err_refuse(err, ERR_UNAVAILABLE, reason, "%s: %s", self->spec.url->host, what);
 }
@@ -115,9 +115,9 @@ static int judge_proxy(const struct transport *self, struct err *err)
         return err_refuse(err, ERR_UNPROCESSABLE, "repo-address",
                           "%s has an address that is not allowed", self->spec.url->host);
     case 504:
-        return unreachable(self, "repo-unreachable", "the connection failed", err);
+        return fail_to_reach(self, "repo-unreachable", "the connection failed", err);
     default:
-        return unreachable(self, "repo-unreachable",
+        return fail_to_reach(self, "repo-unreachable",
                            "this node cannot resolve its name, or the proxy does not reach it",
                            err);
     }
@@ -131,24 +131,24 @@ static int judge_failure(const struct transport *self, CURLcode code, const char
         return rc;
     switch ((int)code) {
     case CURLE_COULDNT_RESOLVE_HOST:
-        return unreachable(self, "repo-unreachable", "this node cannot resolve its name", err);
+        return fail_to_reach(self, "repo-unreachable", "this node cannot resolve its name", err);
     case CURLE_OPERATION_TIMEDOUT:
-        return unreachable(self, "repo-timeout", "it did not answer in time", err);
+        return fail_to_reach(self, "repo-timeout", "it did not answer in time", err);
     case CURLE_PEER_FAILED_VERIFICATION:
     case CURLE_SSL_ISSUER_ERROR:
     case CURLE_SSL_CACERT_BADFILE:
-        return unreachable(
+        return fail_to_reach(
             self, "repo-certificate",
             "this node does not trust its certificate (SSL_CERT_FILE adds authorities)", err);
     case CURLE_SSL_CONNECT_ERROR: {
         owned_mem char *why = mem_printf(
             "no TLS connection, and even an http:// URL is cloned over HTTPS: %s", words);
-        return unreachable(self, "repo-unreachable", why, err);
+        return fail_to_reach(self, "repo-unreachable", why, err);
     }
     default:
         if (self->is_refused)
             return way_refuse_address(self->spec.url->host, self->address, err);
-        return unreachable(self, "repo-unreachable", words, err);
+        return fail_to_reach(self, "repo-unreachable", words, err);
     }
 }
 
@@ -258,7 +258,7 @@ static long perform(struct transport *self, struct err *err)
     uint64_t now = clock_mono_ms();
     long status = 0;
     if (now >= self->spec.deadline_ms)
-        return unreachable(self, "repo-timeout", "timed out", err);
+        return fail_to_reach(self, "repo-timeout", "timed out", err);
     struct curl_slist *headers = curl_slist_append(NULL, "Expect:");
     if (self->request->body)
         headers = curl_slist_append(headers, type);

@@ -142,7 +142,7 @@ static void arrive(struct sim *self, struct sim_node *node, const struct sim_eve
 
 /* A packet that nobody hears the answer of still says that nothing listens, if the way back is
  * open. */
-static void unreachable(struct sim *self, struct sim_node *node, const struct sim_event *event)
+static void report_unreachable(struct sim *self, struct sim_node *node, const struct sim_event *event)
 {
     if (node->is_up && !self->paths[event->a][node->index].is_cut)
         node_step(
@@ -191,7 +191,7 @@ void net_event(struct sim *self, const struct sim_event *event)
     if (event->kind == SIM_DATAGRAM)
         arrive(self, node, event);
     else if (event->kind == SIM_UNSENT)
-        unreachable(self, node, event);
+        report_unreachable(self, node, event);
     else
         probed(self, node, event);
 }

@@ -772,7 +772,7 @@ static void wheels_are_kept_within_bounds(void **unused)
     get_good("plain<7\n"); /* from where the wheels come from */
 }
 
-static void unreachable(const char *dir, enum env_installer installer)
+static void index_is_unreachable(const char *dir, enum env_installer installer)
 {
     /* Nothing listens on port 9 of the loopback. */
     static const char *const closed[] = {"PIP_INDEX_URL=http://me:secret77@127.0.0.1:9/simple",
@@ -796,13 +796,13 @@ static void an_index_that_is_not_there_is_no_ones_fault_but_ours_with_uv(void **
     (void)unused;
     if (uv == NULL)
         skip();
-    unreachable("uv-closed", ENV_INSTALLER_UV);
+    index_is_unreachable("uv-closed", ENV_INSTALLER_UV);
 }
 
 static void an_index_that_is_not_there_is_no_ones_fault_but_ours_with_pip(void **unused)
 {
     (void)unused;
-    unreachable("pip-closed", ENV_INSTALLER_PIP);
+    index_is_unreachable("pip-closed", ENV_INSTALLER_PIP);
 }
 
 static void a_restart_keeps_what_is_finished_and_nothing_else(void **unused)

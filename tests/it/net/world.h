@@ -115,7 +115,7 @@ static inline void world_probed(void *arg, uint32_t seq, enum net_probed how)
 
 static const struct net_events world_events = {
     .datagram = world_datagram,
-    .unreachable = world_unreachable,
+    .port_closed = world_unreachable,
     .frame = world_frame,
     .link_up = world_up,
     .link_down = world_down,
