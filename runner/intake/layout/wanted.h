@@ -5,7 +5,10 @@
  * Tests name a file or folder if their text uses its name like a path: with an extension, next to
  * a slash, or as a string in a line that handles paths. In a shell script any word counts. Other
  * strings do not, or a student could find the answers of hidden tests by sending files with guessed
- * names. */
+ * names.
+ *
+ * A file that the tests make, remove, expect to be absent or bring along is not wanted. The
+ * student's copy is then left over from a trial, and would change the result. */
 #ifndef INTAKE_WANTED_H
 #define INTAKE_WANTED_H
 
@@ -16,9 +19,12 @@
 /* Starts zeroed. */
 struct wanted {
     json_t *names;      /* for each name in the submission, whether the tests have it */
+    json_t *unwanted;   /* the names of the files that the tests make or have */
     json_t *folders;    /* the names of the instructor's own folders */
+    json_t *expected;   /* the names that follow "submission/" */
     bool is_autograder; /* the tests have Gradescope's script */
     bool takes_any;     /* they look into any folder of the submission */
+    bool flattens;      /* they search the submission, or copy all of it without its folders */
 };
 
 void wanted_fini(struct wanted *self);

@@ -78,6 +78,13 @@ def test_the_hash_changes_only_with_files_beside_the_code(helpers: Helpers) -> N
     ("Path('figures').glob('*')", ["figures/plot.svg"]),
     ("HERE / name / 'plot.svg'", ["figures/plot.svg"]),
     ("# answers.txt\nold_answers.txt\nassert calc.kind() == 'linear'\nopen('.old/calc.py')", []),
+    ("if not exists('answers.txt'): fail('create(it)')\nwriteup = read_writeup('answers.txt')", ["answers.txt"]),
+    ("text = open('answers.txt').read()\nsave(text)\nassert not '?' in open('answers.txt').read()", ["answers.txt"]),
+    ("calc.save_all('answers.txt')\nopen('answers.txt')", []),
+    ("LOG = 'answers.txt'\nwith open(LOG, 'a') as file: pass", []),
+    ("os.mkdir('figures')\nopen('figures/plot.svg')", []),
+    ("assert not exists('answers.txt')", []),
+    ("with pytest.raises(OSError):\n    calc.load('answers.txt')\nopen('my notes.md')", ["my notes.md"]),
 ])
 def test_the_tests_get_what_they_name(helpers: Helpers, text: str, added: list[str]) -> None:
     project = helpers.one(WORK)
@@ -95,11 +102,22 @@ def test_a_named_file_replaces_nothing_and_follows_the_code(helpers: Helpers) ->
     assert helpers.tested(project, tests, "submission=code\n") == {"code/calc.py", "a.txt"}
 
 
+def test_leftovers_of_a_students_own_run_stay_out(helpers: Helpers) -> None:
+    project = helpers.one(["code/calc.py", "bank.db", "nums.txt"])
+    tests = {"test_a.py": "calc.Bank('bank.db'), find('nums.txt')", "data/nums.txt": ""}
+    assert helpers.tested(project, tests) == {"calc.py"}
+    assert helpers.tested(project, {**tests, "run_autograder": ""}, AUTOGRADER) == {"calc.py"}
+
+
 @pytest.mark.parametrize("script, added", [
     ("cp /autograder/submission/lab1/sums.py .", ["lab1/sums.py"]),
     ("cd /autograder/submission; cd lab1", ["lab1/sums.py"]),
     ("cp /autograder/submission/*/sums.py .", ["lab1/sums.py"]),
     ("echo Grading lab1\ncp /autograder/submission/* .", []),
+    ("mkdir lab1\ncp -f /autograder/submission/* lab1/", []),
+    ("cp $(find /autograder/submission -name sums.py) lab1/", []),
+    ("cp -rf /autograder/submission/* .\ncd lab1", ["lab1/sums.py"]),
+    ("find /autograder/submission\ncp /autograder/submission/lab1 -r .", ["lab1/sums.py"]),
 ])
 def test_an_autograder_finds_the_folder_that_it_asks_for(helpers: Helpers, script: str, added: list[str]) -> None:
     project = helpers.one(["submission/lab1/sums.py", "submission/report.pdf"], "--keep-folder")
