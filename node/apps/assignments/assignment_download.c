@@ -178,11 +178,15 @@ static const char *why_skipped(const struct paired *paired, const struct pairing
     return row ? why_repeated(paired, pair, row) : "it fits no student";
 }
 
-static void note_added(struct edits *edits, const struct pairing *pair,
-                       const struct doc_project *project, const struct ledger_row *row,
-                       const struct settings *settings)
+static void note_added(struct edits *edits, const struct paired *paired, const struct pairing *pair,
+                       const struct ledger_row *row)
 {
+    const struct doc_project *project = &paired->projects[pair->project];
+    const struct settings *settings = &paired->ledger->assignment->settings;
+    const struct hash *code = &paired->code_trees[pair->project];
     const struct ledger_attempt *same = repeats_find_penalised(row, &project->tree);
+    if (!same && doc_hash_is_set(code))
+        same = repeats_find_penalised(row, code);
     if (same)
         edits_note(edits, mem_printf("%s has the files of attempt %u of %s, which is %s; as a "
                                      "download they count in full.",
@@ -234,7 +238,7 @@ static void draft_attempts(struct assignment_request *self)
             continue;
         }
         size_t first_note = self->edits.notes.count;
-        note_added(&self->edits, at, project, row, &paired.ledger->assignment->settings);
+        note_added(&self->edits, &paired, at, row);
         self->downloaded[hand_ins_count(&self->batch)] = (struct downloaded){
             project->name, row->student->id, first_note, self->edits.notes.count};
         derived_doc_draft(paired.ledger->assignment, row->student,

@@ -87,6 +87,13 @@ def test_a_download_completes_stored_code_but_displaces_no_newer_hand_in(school:
     assert course.wait_marked() == {"Ole": 20, "Tom": 0}
 
 
+def test_a_download_that_completes_late_code_says_that_it_counts_in_full(school: Node) -> None:
+    course = Course.create(school, STAFF, {"test_sums.py": TEST}, "Ole\n", late=10, deadline="2020-01-01T00:00:00Z")
+    course.hand_in("Ole", {"sums.py": SUMS})  # as 0.8.0 stored WORK
+    course.wait_marked()
+    assert "which is late" in str(course.ask("POST", course.path + "/download", [upload(WORK, "Ole/")]).json()["notes"])
+
+
 def test_an_autograder_finds_the_folder_as_it_was_handed_in(school: Node) -> None:
     work, tests = {"lab1/sums.py": SUMS}, ("tests", "tests.zip", zips.of_files(AUTOGRADER))
     solution = ("solution", "solution.zip", upload(work, "solution/")[2])
