@@ -69,10 +69,13 @@ bool doubts_is_passed(const struct weights_function *function)
 /* Returns a sentence to precede the advice on a failure in the module `path`, or "". */
 static const char *suspect_concealing(const struct doc_grading *grading, const char *path)
 {
-    return vault_conceals(grading) && !doc_find_hiding_rule(grading, path, path)
-               ? "The visible tests run without the hidden functions. If this one depends on them, "
-                 "set `conceal = no` in testmesh.ini, which lets a submission read them. "
-               : "";
+    if (!vault_conceals(grading))
+        return "";
+    return doc_find_hiding_rule(grading, path, path)
+               ? "Hidden functions run apart from the other files' tests. If this one depends on "
+                 "them, set `conceal = no` in testmesh.ini, which lets a submission read it. "
+               : "The visible tests run without the hidden functions. If this one depends on them, "
+                 "set `conceal = no` in testmesh.ini, which lets a submission read them. ";
 }
 
 /* `test` is a test or a module of `module`, and `failure` the function's result or NULL. The kind
@@ -192,6 +195,23 @@ static void check_class(struct doubts *self)
     }
 }
 
+/* The upload is refused only if the order within one file shows the danger. */
+static void check_concealing(struct doubts *self)
+{
+    const struct weights *weights = self->weights;
+    for (size_t f = 0; self->is_over && f < weights->function_count; f++) {
+        const struct weights_function *function = &weights->functions[f];
+        const char *advice =
+            suspect_concealing(weights->grading, weights->grading->modules[function->module]);
+        if (!*advice || function->row_count < SYMPTOMS_CLASS_MIN || doubts_is_passed(function))
+            continue;
+        owned_mem char *test = name_test(weights, function);
+        doubts_warn(self, "concealed", "",
+                    mem_printf("Nobody passes %s. %sA solution would show that.", test, advice));
+        return;
+    }
+}
+
 /* ---- in both cases --------------------------------------------------------------------------- */
 
 /* Even a solution that passes may have another layout or other packages than the class. The early
@@ -232,4 +252,6 @@ void doubts_check_solution(struct doubts *self)
         check_class(self);
     if (!self->summary->withheld)
         check_any_passes(self);
+    if (!solution && !self->summary->withheld)
+        check_concealing(self);
 }

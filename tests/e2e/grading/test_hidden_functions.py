@@ -53,6 +53,21 @@ def test_a_visible_test_that_depends_on_a_hidden_one_needs_conceal_no(node: Node
     assert marks(grade(node, CLASS, tests={**tests, "testmesh.ini": "conceal = no\n" + HIDDEN})) == [20, 10]
 
 
+def test_a_hidden_test_that_depends_on_another_file_needs_conceal_no(node: Node) -> None:
+    tests = {"test_a.py": "import calc\ndef test_mark(): calc.seen = 1\n", "testmesh.ini": HIDDEN,
+             "test_calc.py": "import calc\ndef test_add(): pass\ndef test_mul(): assert calc.seen\n"}
+    document = grade(node, CLASS, tests=tests, solution={"calc.py": GOOD})
+    assert marks(document) == [None, None] and "`conceal = no`" in document["warnings"][0]["why"]
+    assert [(row["kind"], "`conceal = no`" in row["why"]) for row in grade(node, CLASS, tests=tests)["warnings"]] == [
+        ("concealed", True)]
+
+
+def test_a_constant_that_the_module_extends_stays(node: Node) -> None:
+    tests = "import calc\nCASES = [2]\nCASES += [3]\ndef test_add(): pass\n" \
+            "def test_mul(): assert calc.mul(*CASES) == 6\n"
+    assert marks(grade(node, CLASS, tests={"test_calc.py": tests, "testmesh.ini": HIDDEN})) == [20, 10]
+
+
 @pytest.mark.parametrize("settings", ["", "folder = week2\n"], ids=["plain", "folder"])
 def test_a_build_sees_no_test_module(node: Node, settings: str) -> None:
     project = {"pyproject.toml": '[build-system]\nrequires = []\nbuild-backend = "spy"\nbackend-path = ["."]\n',
