@@ -5,6 +5,7 @@
 #include "proto/base/file.h"
 #include "proto/base/folders.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -24,7 +25,6 @@ struct walk {
     zip_t *zip;
     struct err *err;
     struct withheld *withheld; /* borrowed; or NULL */
-    size_t kept_back;          /* entries that were omitted or withheld */
     bool is_tests; /* settings in their folder go to the top */
 };
 
@@ -93,7 +93,6 @@ static int add_entry(struct walk *self, const char *path, const char *name, unsi
     struct stat stat;
     if (is_omitted(self->pack, path)) {
         self->pack->omitted++;
-        self->kept_back++;
         return 0;
     }
     if (lstat(path, &stat) != 0)
@@ -103,8 +102,9 @@ static int add_entry(struct walk *self, const char *path, const char *name, unsi
         return 0;
     }
     if (withheld_take(self->withheld, path, stat.st_mode)) {
-        self->kept_back++;
-        return 0;
+        /* Tests may write to the folder. An empty x.egg-info would pass for a broken package. */
+        bool stays_empty = S_ISDIR(stat.st_mode) && !str_ends_with(name, "-info");
+        return stays_empty && zip_dir_add(self->zip, name, 0) < 0 ? zip_trouble(self, name) : 0;
     }
     if (self->pack->files >= PACK_ENTRIES_MAX)
         return err_set(self->err, ERR_TOO_LARGE, "%.300s: more than %d files in total", path,
@@ -137,7 +137,7 @@ static int add_folder(struct walk *self, const char *path, const char *name, uns
     if (depth > PACK_DEPTH_MAX)
         return err_set(self->err, ERR_TOO_LARGE,
                        "%.300s: folders are nested more than %d levels deep", path, PACK_DEPTH_MAX);
-    size_t files_before = self->pack->files, kept_back_before = self->kept_back;
+    size_t files_before = self->pack->files, omitted_before = self->pack->omitted;
     zip_int64_t index = *name != '\0' ? zip_dir_add(self->zip, name, 0) : 0;
     if (index < 0)
         return zip_trouble(self, name);
@@ -157,8 +157,8 @@ static int add_folder(struct walk *self, const char *path, const char *name, uns
         free(entries[i]);
     }
     free(entries);
-    bool is_emptied = self->kept_back > kept_back_before && self->pack->files == files_before;
-    withheld_leave(self->withheld, path, is_emptied);
+    withheld_leave(self->withheld, path, self->pack->files == files_before);
+    bool is_emptied = self->pack->omitted > omitted_before && self->pack->files == files_before;
     if (rc == 0 && *name != '\0' && is_emptied && zip_delete(self->zip, (zip_uint64_t)index) != 0)
         return zip_trouble(self, name);
     return rc;

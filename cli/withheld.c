@@ -4,6 +4,7 @@
 #include "cli/outline.h"
 #include "cli/text.h"
 #include "proto/base/array.h"
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/path.h"
 #include "proto/base/str.h"
@@ -35,6 +36,7 @@ struct level {
     struct checkout *checkout;
     bool owns_checkout;
     bool is_ignored, is_secret;
+    bool is_foreign;                  /* in a nested repository that the checkout does not track */
     size_t pattern_count, name_count; /* before it was entered */
 };
 
@@ -42,10 +44,11 @@ struct withheld {
     const struct withheld_spec *spec;
     struct opt_list included; /* without "./" in front and "/" behind */
     enum scope scope;
-    size_t strip; /* the length of the top's path, with a final slash */
+    size_t strip;    /* the length of the top's path, with a final slash */
+    bool is_tracked; /* git tracks a file below the top */
     struct level *levels;
     size_t depth, capacity;
-    regex_t store, template, key_file, key;
+    regex_t store, template, key_file, key, version, module, private_module;
     struct opt_list names; /* relative to the top; a folder's ends in a slash */
 };
 
@@ -81,6 +84,9 @@ struct withheld *withheld_new(const struct withheld_spec *spec)
     compile_row(&self->template, "template", true, 0);
     compile_row(&self->key_file, "key-file", true, 0);
     compile_row(&self->key, "key", false, 0);
+    compile_row(&self->version, "version", true, 0);
+    compile_row(&self->module, "module", true, 0);
+    compile_row(&self->private_module, "private-module", true, REG_ICASE);
     return self;
 }
 
@@ -90,11 +96,18 @@ static bool is_store(const struct withheld *self, const char *path)
     return matches(&self->store, name) && !matches(&self->template, name);
 }
 
-static bool is_private_key(const struct withheld *self, const char *path)
+/* Whether a module or a package counts as code, whatever its name suggests. */
+static bool is_code(const struct withheld *self, const char *path, bool is_folder)
+{
+    owned_mem char *file = mem_printf("%s%s", path, is_folder ? "/__init__.py" : "");
+    return !self->is_tracked && matches(&self->module, file + self->strip) &&
+           !matches(&self->private_module, path + self->strip) && file_exists(file);
+}
+
+static bool has_private_key(const struct withheld *self, const char *path)
 {
     char head[KEY_HEAD_BYTES + 1] = "";
-    owned_fd int fd =
-        matches(&self->key_file, path_base_name(path)) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    owned_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
     ssize_t len = fd >= 0 ? read(fd, head, KEY_HEAD_BYTES) : 0;
     for (ssize_t i = 0; i < len; i++)
         if (head[i] == '\0')
@@ -128,12 +141,14 @@ static bool is_included(const struct withheld *self, const char *name, bool is_f
 static struct level judge(const struct withheld *self, const char *path, bool is_folder)
 {
     const struct level *parent = &self->levels[self->depth - 1];
-    return (struct level){
-        .checkout = parent->checkout,
-        .is_ignored =
-            self->scope == SCOPE_PROJECT &&
-            (parent->is_ignored || gitignore_matches(&parent->checkout->ignored, path, is_folder)),
-        .is_secret = parent->is_secret || is_store(self, path)};
+    return (struct level){.checkout = parent->checkout,
+                          .is_ignored =
+                              self->scope == SCOPE_PROJECT &&
+                              (parent->is_ignored ||
+                               (gitignore_matches(&parent->checkout->ignored, path, is_folder) &&
+                                !matches(&self->version, path_base_name(path)))),
+                          .is_foreign = parent->is_foreign,
+                          .is_secret = parent->is_secret || is_store(self, path)};
 }
 
 void withheld_enter(struct withheld *self, const char *folder)
@@ -145,6 +160,7 @@ void withheld_enter(struct withheld *self, const char *folder)
     if (self->depth == 0) {
         self->strip = strlen(folder) + 1;
         own = checkout_find(folder);
+        self->is_tracked = checkout_tracks(own, folder);
     } else {
         /* A submodule or a nested repository has its own rules, unless only --include leads here.
          */
@@ -152,10 +168,14 @@ void withheld_enter(struct withheld *self, const char *folder)
         if (self->scope < SCOPE_TOP &&
             (!(level.is_ignored || level.is_secret) || checkout_tracks(level.checkout, folder)))
             own = checkout_open(folder);
+        level.is_foreign |=
+            own != NULL && self->is_tracked && !checkout_tracks(level.checkout, folder);
     }
-    if (own != NULL)
-        level =
-            (struct level){.checkout = own, .owns_checkout = true, .is_secret = level.is_secret};
+    if (own != NULL) {
+        level.checkout = own;
+        level.owns_checkout = true;
+        level.is_ignored = false;
+    }
     level.pattern_count = level.checkout->ignored.count;
     level.name_count = self->names.count;
     if (self->scope == SCOPE_PROJECT)
@@ -201,34 +221,22 @@ bool withheld_take(struct withheld *self, const char *path, mode_t mode)
     if (self == NULL || self->scope == SCOPE_NOTHING)
         return false;
     const char *name = path + self->strip;
-    if ((self->scope == SCOPE_TOP && name[0] != '.') ||
-        checkout_tracks(self->levels[self->depth - 1].checkout, path) ||
+    const struct level *parent = &self->levels[self->depth - 1];
+    bool is_tracked = checkout_tracks(parent->checkout, path);
+    if ((self->scope == SCOPE_TOP && name[0] != '.') || (is_tracked && !parent->is_foreign) ||
         is_included(self, name, S_ISDIR(mode)))
         return false;
     const struct level entry = judge(self, path, S_ISDIR(mode));
-    if (!entry.is_ignored && !entry.is_secret && !(S_ISREG(mode) && is_private_key(self, path)))
+    bool may_be_key =
+        S_ISREG(mode) && (entry.is_secret || matches(&self->key_file, path_base_name(path)));
+    if ((!entry.is_ignored || is_tracked) &&
+        (!entry.is_secret || is_code(self, path, S_ISDIR(mode))) &&
+        !(may_be_key && has_private_key(self, path)))
         return false;
-    if (S_ISDIR(mode) && is_empty_folder(path)) /* it reveals nothing, and tests may write there */
+    if (S_ISDIR(mode) && is_empty_folder(path)) /* nothing is left out */
         return false;
     remember(self, path, S_ISDIR(mode));
     return true;
-}
-
-/* Whether the checkout around `folder` tracks a file of one of its projects. */
-static bool tracks_a_project(const char *folder, const json_t *projects)
-{
-    owned_mem char *top = realpath(folder, NULL);
-    if (top == NULL)
-        return false;
-    struct checkout *checkout = checkout_find(top);
-    bool found = false;
-    for (size_t i = 0; i < json_array_size(projects) && !found; i++) {
-        const char *root = json_in_str(json_array_get(projects, i), "folder", "");
-        owned_mem char *path = mem_printf("%s%s", top, root + strcspn(root, "/"));
-        found = checkout_tracks(checkout, path);
-    }
-    checkout_free(checkout);
-    return found;
 }
 
 int withheld_review(struct withheld *self, char *const *folders, size_t count, bool *walks_again,
@@ -244,7 +252,7 @@ int withheld_review(struct withheld *self, char *const *folders, size_t count, b
     bool is_download = json_object_get(json_array_get(projects, 0), "platform") != NULL;
     if (!is_several && !is_download && !self->spec->is_of_several)
         return 0;
-    if (count == 1 && tracks_a_project(folders[0], projects))
+    if (count == 1 && self->is_tracked)
         self->scope = SCOPE_SECRETS;
     else
         self->scope = count == 1 && is_several ? SCOPE_TOP : SCOPE_NOTHING;
@@ -290,6 +298,9 @@ void withheld_free(struct withheld *self_owned)
     regfree(&self_owned->template);
     regfree(&self_owned->key_file);
     regfree(&self_owned->key);
+    regfree(&self_owned->version);
+    regfree(&self_owned->module);
+    regfree(&self_owned->private_module);
     opt_list_fini(&self_owned->names);
     opt_list_fini(&self_owned->included);
     free(self_owned->levels);

@@ -1,9 +1,9 @@
-/* withheld: the files of a folder that the client does not send. A file that git tracks is always
- * sent. Of the others, one project keeps back those that git ignores or that look like secrets
- * (python/testmesh/plugin/secrets.txt).
+/* withheld: the files of a folder that the client does not send. A file that the folder's checkout
+ * tracks is always sent. Of the others, one project keeps back those that git ignores or that look
+ * like secrets (python/testmesh/plugin/secrets.txt).
  *
- * Several projects keep back no ignored file. They keep back secrets only if the checkout around
- * them tracks files of a project, because they may be the work of students otherwise. */
+ * Several projects keep back no ignored file. They keep back secrets only if git tracks a file of
+ * their folder, because they may be the work of students otherwise. */
 #ifndef CLI_WITHHELD_H
 #define CLI_WITHHELD_H
 

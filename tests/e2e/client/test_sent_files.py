@@ -102,7 +102,7 @@ def test_submodules_and_nested_repositories_have_their_own_rules(tmp_path: Path)
     folder = write(tmp_path / "shop", KEPT)
     shell(folder, f"{COMMIT} && git submodule -q add ../lib && git clone -q ../lib nested && "
                   "git clone -q ../lib backups && touch lib/a.log nested/a.log a.log")
-    assert unsent(folder) == {"lib/a.log", "nested/a.log", "backups/"}
+    assert unsent(folder) == {"lib/a.log", "nested/a.log", "nested/test.pem", "backups/"}
     assert "backups/test.pem" in unsent(folder, "--include=backups/a.csv")
 
 
@@ -139,10 +139,31 @@ def test_the_line_stays_short(tmp_path: Path) -> None:
     assert ": z.csv, data/000.csv," in line and " and 295 more;" in line and len(line) < 170
 
 
-def test_an_empty_ignored_folder_is_sent(node: Node, tmp_path: Path) -> None:
-    folder = write(tmp_path / "shop", {**KEPT, "test_a.py": "def test_a(): open('backups/new', 'w').close()\n"})
-    (folder / "backups").mkdir()
+def test_folders_without_sent_files_arrive_empty(node: Node, tmp_path: Path) -> None:
+    test = ("import os\ndef test_a():\n    assert not any(map(os.listdir, ['tmp', 'logs', 'out']))\n"
+            "    assert not os.path.exists('a.egg-info')\n")
+    folder = write(tmp_path / "shop", {".gitignore": "tmp/\nout/\n*.log\n*.egg-info\n", "test_a.py": test,
+                                       "logs/a.log": "", "out/a": "", "a.egg-info/PKG-INFO": ""})
+    (folder / "tmp").mkdir()
     subprocess.run([PROGRAM, "run", folder, "--node", str(node.address)], check=True)
+
+
+def test_the_version_module_of_a_sent_package_is_sent(tmp_path: Path) -> None:
+    names = ["pkg/__init__.py", "pkg/_version.py", "pkg/db_version.py", "build/pkg/_version.py"]
+    folder = write(tmp_path / "shop", {**TEST, ".gitignore": "*version.py\nbuild\n", **dict.fromkeys(names, "")})
+    assert unsent(folder) == {"pkg/db_version.py", "build/"}
+
+
+@pytest.mark.parametrize("command", ["true", "git init -q", "git init -q && git add test_a.py"])
+def test_modules_that_sound_secret_are_code_where_git_tracks_nothing(tmp_path: Path, command: str) -> None:
+    code = {"secret.py", "auth/credentials.py", "auth/secrets.py", "credentials/__init__.py"}
+    private = {"secrets.py", "auth/local_settings.py", "auth/secret.py", "auth/.env.py", "credentials/a.json"}
+    folder = write(tmp_path / "shop", {**TEST, **dict.fromkeys(code | private, ""), "auth/__init__.py": "",
+                                       ".gitignore": "auth/secret.py\n", "credential.py": KEY})
+    shell(folder, command)
+    if "add" in command:
+        private = {name.partition("/")[0] + "/" if name.startswith("credentials/") else name for name in private | code}
+    assert unsent(folder) == private | {"credential.py"}
 
 
 def test_folders_that_are_one_project(node: Node, tmp_path: Path) -> None:
@@ -156,7 +177,7 @@ def test_folders_that_are_one_project(node: Node, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("patterns", ["", "*\n", "/bob/\n", "/*/\n"])
-@pytest.mark.parametrize("command", ["true", "git init -q && git add -f .gitignore"])
+@pytest.mark.parametrize("command", ["true", "git init -q"])
 def test_a_class_loses_no_file(node: Node, tmp_path: Path, patterns: str, command: str) -> None:
     students = below("ana", ALL) | below("bob", ALL)
     folder = write(tmp_path / "class", {**students, ".gitignore": patterns, "grade.py": "", ".env": ""})
@@ -184,6 +205,24 @@ def test_several_projects_of_a_checkout_keep_only_their_secrets(tmp_path: Path) 
     shell(write(tmp_path / "all", below("shop", KEPT) | below("bank", KEPT)), COMMIT)
     folder = write(tmp_path / "all", {"shop/.env": "", "shop/a.csv": ""})
     assert (unsent(folder), unsent(folder, "--layout=class")) == ({"shop/.env"}, set())
+
+
+@pytest.mark.parametrize("patterns", ["", "/bob/\n", "/*/\n"])
+def test_untracked_projects_of_a_checkout_keep_only_their_secrets(tmp_path: Path, patterns: str) -> None:
+    shell(write(tmp_path / "all", {".gitignore": patterns}), COMMIT)
+    folder = write(tmp_path / "all", below("ana", KEPT | IGNORED) | below("bob", KEPT | IGNORED) | {
+        "ana/.env": "", "bob/.env": "", "credentials.json": "", "deploy_key": KEY})
+    shell(folder / "ana", "git init -q && git add -f .")
+    assert unsent(folder) == {"ana/.env", "bob/.env", "credentials.json", "deploy_key"}
+
+
+def test_tracked_archives_bring_no_secret_along(tmp_path: Path) -> None:
+    folder = write(tmp_path / "all", {"credentials.json": "", "deploy_key": KEY})
+    for name in ("a.zip", "b.zip"):
+        with zipfile.ZipFile(folder / name, "w") as archive:
+            archive.writestr("test_a.py", TEST["test_a.py"])
+    shell(folder, "git init -q && git add *.zip")
+    assert unsent(folder) == {"credentials.json", "deploy_key"}
 
 
 @pytest.mark.parametrize("kind", ["suite", "tests", "several"])

@@ -24,7 +24,7 @@ from testmesh.plugin.mirror.loaded import LIBRARY, is_loadable
 SIZE_MAX = 200 << 20  # bytes of one package
 FILE_MAX = 64 << 20  # the default of a node's --archive-file-size
 SOURCE_FOLDERS = ("", "lib/", "python/", "src/")
-VERSION_MODULE = re.compile(r"/_*version_*\.py\Z")
+VERSION_MODULE = re.compile(rf"/{sensitive.TABLE['version']}\Z")
 # These metadata files are not sent as they are: they describe the installation, with its URLs, paths and times.
 PRIVATE_METADATA = ("direct_url.json", "provenance_url.json", "uv_cache.json", "uv_build.json", "installed-files.txt",
                     "RECORD")
