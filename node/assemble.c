@@ -10,6 +10,7 @@
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 #include "proto/base/places.h"
+#include "proto/base/str.h"
 #include "runner/child/cgroup.h"
 #include "runner/child/forkserver.h"
 #include "runner/child/orphans.h"
@@ -52,14 +53,28 @@ static int check_isolation(struct node *self, struct err *err)
     return err_set(err, ERR_UNAVAILABLE, "the sandbox cannot be created: %s", self->jail.problem);
 }
 
+/* Returns a name of --host that other machines may use, or NULL. */
+static const char *find_public_host(const struct node_options *options)
+{
+    for (size_t i = 0; i < options->host.count; i++) {
+        const char *name = options->host.items[i];
+        owned_mem char *address = mem_printf("%s:1", name); /* ::1 would lose its end as a port */
+        if (!address_is_loopback(name) && !address_is_loopback(address) &&
+            !str_ends_with(name, ".localhost"))
+            return name;
+    }
+    return NULL;
+}
+
 /* Returns a name or address at which strangers would be served without the operator's consent, or
- * NULL. A name counts also on loopback, where it stands for a reverse proxy. */
+ * NULL. A public name counts also on loopback, where it stands for a reverse proxy. */
 static const char *find_exposed(const struct node_options *options)
 {
     if (options->open || options->token_file)
         return NULL;
-    if (options->host.count > 0)
-        return options->host.items[0];
+    const char *host = find_public_host(options);
+    if (host)
+        return host;
     for (size_t i = 0; i < options->listen.count; i++)
         if (!address_is_loopback(options->listen.items[i]))
             return options->listen.items[i];
@@ -73,7 +88,7 @@ static int check_exposure(const struct node *self, struct err *err)
         return err_set(err, ERR_INVALID,
                        "%s %s makes this node reachable from other machines: set --token-file "
                        "PATH, or --open to serve everybody",
-                       self->options.host.count > 0 ? "--host" : "--listen", exposed);
+                       find_public_host(&self->options) ? "--host" : "--listen", exposed);
     if (node_options_forbid_peers(&self->options) && self->options.join.count > 0)
         return err_set(err, ERR_INVALID,
                        "--join: a node with tokens needs a mesh key to join. " HOST_KEY_ADVICE);

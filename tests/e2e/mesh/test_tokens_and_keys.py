@@ -101,12 +101,18 @@ def test_links_outlast_the_first_key(tmp_path: Path) -> None:
 
 
 def test_a_host_name_needs_tokens_or_open(tmp_path: Path) -> None:
-    node = Node(tmp_path, "--host", "grader.example", start=False)
+    node = Node(tmp_path, "--host", "localhost", "--host", "grader.example", start=False)
     said = refusal(node)
     assert "--host grader.example" in said and "--token-file" in said and "--open" in said
     for options, status in (["--open"], 200), (token_options(tmp_path), 401):
         with node.start(*options):
             assert node.get("/evaluation", {"Host": "grader.example"}).status == status
+
+
+def test_loopback_names_need_no_tokens(tmp_path: Path) -> None:
+    names = ("localhost", "127.0.0.1", "::1", "[::1]", "localhost:8080", "mesh.localhost")
+    with Node(tmp_path, *(f"--host={name}" for name in names)) as node:
+        assert node.get("/evaluation").status == 200
 
 
 def test_dev_starts_a_mesh_with_tokens(tmp_path: Path) -> None:
