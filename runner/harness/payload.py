@@ -349,6 +349,9 @@ def has_src_layout(src):
 
 def pose_for(job, root, paths):
     """Returns pytest's arguments from tox and the request, followed by `paths` unless the request names paths."""
+    import shlex
+
+    hidden = shlex.split(os.environ.pop("TESTMESH_PYTEST_ADDOPTS", ""))  # secret options: plugin/addopts.py
     home, command = find_home(job, root), read_run(root).get("command")
     folder, first = home.get("folder", ""), []
     if home and job["kind"] != "discover" and all(module in home["outside"] for module in modules_of(job)):
@@ -357,7 +360,7 @@ def pose_for(job, root, paths):
         folder, first = follow_command(job, root, command)
     elif home:
         paths = [os.path.relpath(path, folder) for path in paths if path not in home["outside"]]
-    arguments = first + list(job["args"]) + ([] if job["asked"]["is_command"] else paths)
+    arguments = first + hidden + list(job["args"]) + ([] if job["asked"]["is_command"] else paths)
     pose_as_pytest(root, arguments, job["asked"]["directory"] or folder)
     return arguments
 
