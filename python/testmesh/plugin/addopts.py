@@ -1,8 +1,8 @@
 """Keeps the secrets in pytest's options out of the request, which the mesh stores. remote.py calls split().
 
-An option of the command line or of PYTEST_ADDOPTS that contains a secret is sent in a secret variable named
-PYTEST_ADDOPTS instead. The secret itself becomes a further secret variable, so that the mesh also masks it where it
-appears alone.
+An option that contains a secret is sent in a secret variable instead: in PYTEST_ADDOPTS if it comes from there, and
+otherwise in TYPED_VARIABLE. The secret itself becomes a further secret variable, so that the mesh also masks it where
+it appears alone.
 """
 
 from __future__ import annotations
@@ -15,8 +15,12 @@ from typing import Iterator, Mapping
 from testmesh.plugin.command import Argument
 
 VARIABLE = "PYTEST_ADDOPTS"
+# runner/harness/payload.py moves this to the command line, so that no child process inherits it. has_arguments() in
+# node/prepare/stage_describe.c finds it by the end of its name.
+TYPED_VARIABLE = "TESTMESH_PYTEST_ADDOPTS"
 MASK_MIN = 8  # A node does not mask shorter secrets (VARIABLES_MASK_MIN in node/prepare/variables.h).
 SECRET_NAME = re.compile(r"(token|secret|passw(or)?d|passphrase|credentials?|apikey|[-_](key|pass|auth|dsn))\Z", re.I)
+PLAIN_WORD = re.compile(r"[a-z_-]+")  # With PGPASSWORD=postgres, a typed `-k postgres` is still no secret.
 URL_PASSWORD = re.compile(r"://[^/:@\s]*:([^/\s]+)@")
 
 
@@ -43,22 +47,28 @@ def split(arguments: list[Argument], added: list[Argument], secrets: Mapping[str
 
     `added` are those of the `arguments` that come from PYTEST_ADDOPTS, and `secrets` are the variables of --mesh-env.
     If PYTEST_ADDOPTS is one of them, all its options are secret."""
-    known = [*secrets.values(), *(value for name, value in environ.items() if SECRET_NAME.search(name))]
+    in_shell = [value for name, value in environ.items() if SECRET_NAME.search(name)]
+    unusual = [value for value in in_shell if not PLAIN_WORD.fullmatch(value)]
     is_all_secret = secrets.get(VARIABLE) == environ.get(VARIABLE, "")
     hidden: list[Argument] = []
+    words: dict[str, list[str]] = {VARIABLE: [], TYPED_VARIABLE: []}
     found: list[str] = []
-    # Backwards: pytest reads the variable first, so the earlier uses of a hidden option must move with it.
+    # Backwards: pytest reads the variables first, so the earlier uses of a hidden option must move with it.
     for argument, following in reversed(list(zip(arguments, [*arguments[1:], Argument("-", "", [])]))):
         # The value of an unknown option looks like a path.
         option = [argument] if argument.is_known or argument.values or following.name else [argument, following]
+        is_added = any(argument is each for each in added)
+        known = [*secrets.values(), *(in_shell if is_added else unusual)]
         values = [] if names_file(option[-1]) else [
             secret for value in option[-1].values for secret in find_secrets(argument.name, value, known)]
         if argument.name and (values or any(argument.name == later.name for later in hidden)
-                              or (is_all_secret and any(argument is each for each in added))):
+                              or (is_all_secret and is_added)):
+            words[VARIABLE if is_added else TYPED_VARIABLE][:0] = [text for each in option for text in each.to_argv()]
             hidden[:0] = option
             found[:0] = values
-    if not hidden and not is_all_secret:
-        return [], {}
-    text = shlex.join(text for argument in hidden for text in argument.to_argv())
-    return hidden, {VARIABLE: text if is_all_secret else f"{secrets.get(VARIABLE, '')} {text}".lstrip(),
-                    **{f"TESTMESH_MASKED_{number}": value for number, value in enumerate(dict.fromkeys(found))}}
+    carriers = {name: shlex.join(texts) for name, texts in words.items() if texts}
+    if is_all_secret:
+        carriers.setdefault(VARIABLE, "")
+    elif VARIABLE in carriers and VARIABLE in secrets:
+        carriers[VARIABLE] = f"{secrets[VARIABLE]} {carriers[VARIABLE]}"
+    return hidden, carriers | {f"TESTMESH_MASKED_{number}": value for number, value in enumerate(dict.fromkeys(found))}

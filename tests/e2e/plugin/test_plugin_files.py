@@ -195,6 +195,18 @@ def test_a_password_on_the_command_line_is_masked(node, caller, tmp_path, mode):
     assert SECRET not in stored[0].read_text() + done.stdout
 
 
+@pytest.mark.parametrize("mode", ["mirror", "detect"])
+def test_a_child_process_inherits_no_secret_of_the_command_line(node, caller, tmp_path, mode):
+    write(tmp_path, {
+        "conftest.py": "def pytest_addoption(parser):\n    parser.addoption('--api-key')\n",
+        "test_a.py": "import subprocess, sys\n\ndef test_it(pytestconfig, tmp_path):\n"
+                     f"    assert len(pytestconfig.option.api_key) == {len(SECRET)}\n"
+                     "    (tmp_path / 'test_b.py').write_text('def test(): pass')\n"
+                     "    subprocess.run([sys.executable, '-m', 'pytest'], cwd=tmp_path, check=True)\n"})
+    done = caller.run(tmp_path, f"--mesh={node.address}", f"--mesh-mode={mode}", f"--api-key={SECRET}")
+    assert done.returncode == 0 and "1 passed" in done.stdout, done.stdout + done.stderr
+
+
 def test_projects_are_counted_by_their_folders(node, caller, tmp_path):
     before = node.get_json("/stats")["all"]["projects"]
     for name in ("billing", "shop"):

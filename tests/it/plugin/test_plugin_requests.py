@@ -56,7 +56,15 @@ def test_options_with_secrets(words, secrets, environ):
     text = " ".join(text for word in words for text in word.to_argv())
     assert addopts.split(harmless, [], secrets, environ) == ([], {})
     assert addopts.split(harmless + words, [], secrets, environ) == (
+        words, {"TESTMESH_PYTEST_ADDOPTS": text, "TESTMESH_MASKED_0": SECRET})
+    assert addopts.split(words + harmless, words, secrets, environ) == (
         words, {"PYTEST_ADDOPTS": text, "TESTMESH_MASKED_0": SECRET})
+
+
+def test_a_plain_word_on_the_command_line_is_no_secret():
+    words, environ = [Argument("-k", "", ["postgres"])], {"PGPASSWORD": "postgres"}
+    assert addopts.split(words, [], {}, environ) == ([], {})
+    assert addopts.split(words, words, {}, environ)[0] == addopts.split(words, [], environ, environ)[0] == words
 
 
 def test_all_options_are_secret_if_the_variable_is():
