@@ -50,7 +50,7 @@ static void join_with_given(const char *text, const char *pins)
 {
     const char *given = text + strlen(text) / 2;
     owned_given_join joined = {0};
-    const struct given_set set = {{given, given, given}, pins, given, given, given, false};
+    const struct given_set set = {{given, given, given}, pins, given, given, given};
     given_set_join(&set, (struct given_lists){text, text, text}, &joined);
     given_set_note_moves(pins, pins, &joined.notes);
     assert(requirements_pins_agree(buf_str(&joined.preferred), pins));
