@@ -131,7 +131,7 @@ def test_a_node_finds_the_installed_pythons(tmp_path):
     system = both()[0]
     (on_path, first), (of_uv, second), (of_pyenv, third), (private, fourth) = list(other_prefixes().items())[:4]
     command, uv, pyenv = tmp_path / "bin", tmp_path / ".local/share/uv/python", tmp_path / ".pyenv/versions"
-    copy, broken = pyenv / private, pyenv / (of_pyenv + "0")
+    copy, broken = pyenv / private, pyenv / (of_pyenv.rpartition(".")[0] + ".99")
     for folder in (command, uv, copy / "bin", broken / "bin"):
         folder.mkdir(parents=True)
     (command / ("python" + on_path.rpartition(".")[0])).symlink_to(f"{first}/bin/python3")
