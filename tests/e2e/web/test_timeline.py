@@ -92,7 +92,9 @@ def test_a_lost_run_counts_as_running(tmp_path: pathlib.Path) -> None:
 @pytest.mark.ci
 def test_the_page_grows_and_ends_with_the_sentence_of_the_client(chromium: Browser, node: Node) -> None:
     files = {f"quick/test_{number}.py": zips.passing(1) for number in range(20)}
-    files |= {f"broken/{HOSTILE}": "def test(): assert False\n", "slow/test_slow.py": zips.sleeping(5, 2)}
+    # It takes most of the run, however long a busy machine needs until then.
+    slow = f"import time\ndef test(): time.sleep(8 + 3 * (time.time() - {time.time()}))\n"
+    files |= {f"broken/{HOSTILE}": "def test(): assert False\n", "slow/test_slow.py": slow}
     id = node.submit(zips.of_files(files))
     page = chromium.open(f"http://{node.address}/run/{id}")
     page.locator(".lanes .running").wait_for()
