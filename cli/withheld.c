@@ -176,6 +176,7 @@ void withheld_enter(struct withheld *self, const char *folder)
         level.owns_checkout = true;
         level.is_ignored = false;
     }
+    assert(level.checkout != NULL); /* checkout_find() also serves a plain folder */
     level.pattern_count = level.checkout->ignored.count;
     level.name_count = self->names.count;
     if (self->scope == SCOPE_PROJECT)

@@ -12,7 +12,7 @@ enum beside_part beside_read(struct beside_reader *self, const struct tar_item *
         return BESIDE_PROJECT;
     if (strcmp(item->path, BESIDE_ROOT) == 0 && path_is_below(item->target) &&
         strlen(item->target) < sizeof self->root)
-        strcpy(self->root, item->target);
+        memcpy(self->root, item->target, strlen(item->target) + 1);
     return str_starts_with(item->path, BESIDE_FILES "/") ? BESIDE_OTHER : BESIDE_RECORD;
 }
 
@@ -25,6 +25,6 @@ enum beside_part beside_restore(struct beside_reader *self, struct tar_item *ite
                                                 : mem_printf("%s/%s", self->root, item->path);
     if (strlen(path) >= sizeof item->path)
         return BESIDE_RECORD;
-    strcpy(item->path, path);
+    memcpy(item->path, path, strlen(path) + 1);
     return part;
 }

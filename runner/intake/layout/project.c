@@ -198,7 +198,7 @@ static int add_beside(struct writing *self, size_t top, struct err *err)
 {
     const struct layout_beside *beside = &self->project->beside;
     int rc = 0;
-    strcpy(self->previous_path, BESIDE_ROOT);
+    memcpy(self->previous_path, BESIDE_ROOT, sizeof BESIDE_ROOT);
     for (size_t i = 0; !rc && i < beside->count; i++) {
         owned_mem char *path = beside->entries[i].skipped
                                    ? NULL
