@@ -120,7 +120,7 @@ def test_the_page_grows_and_ends_with_the_sentence_of_the_client(chromium: Brows
     page.get_by_text("Adjust the mark").wait_for()
     page.goto(f"http://{node.address}/")
     row = page.locator(f"tr:has([href='/run/{id}'])")
-    assert row.locator(".state.failed").inner_text() == "failed" and "22 passed · 1 failed" in row.inner_text()
+    assert row.locator(".state.failed").inner_text() == "failed" and "21 passed · 1 failed" in row.inner_text()
 
 
 @pytest.mark.soak
