@@ -5,7 +5,7 @@ Each run is timed from the command line. There are three parts:
 
     long    200 modules of 1.5 s and a fixture of 5 s, with 0, 1 and 30 % of the modules failing
     busy    the same beside a CPU hog on each core; it compares the numbers of processes
-    short   24 modules of 1.5 s without a fixture, the last one failing; the suite may run again in order
+    short   24 modules of 1.5 s without a fixture, the last one failing
 """
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from node import PROGRAM
 ABOUT = "200 modules of 1.5 s on eight slots, with failures / without, and / pytest -n 8"
 GOAL = 1.15
 GOAL_OF_PROCESSES = 1.5
-WITH_GOAL = ("strict", "plugin", "independent")
+MESH_SIDES = ("default", "strict", "plugin")
 
 # The fixture waits in a child process, whose name can be counted from outside of the sandbox.
 FIXTURE = f"red-fixture-{os.getpid()}"
@@ -72,7 +72,7 @@ class Sides:
         client = [PROGRAM, "run", ".", "--node", address]
         self.folder = folder
         self.commands = {"strict": [*client, "--strict"], "plugin": [*pytest, "--mesh", address],
-                         "independent": [*client, "--independent"], "default": client, "xdist": [*pytest, "-n", "8"]}
+                         "default": client, "xdist": [*pytest, "-n", "8"]}
 
     def run(self, side: str, suite: Suite, failures: int) -> Run:
         failing = {(number + 1) * suite.modules // failures - 1 for number in range(failures)}
@@ -101,13 +101,12 @@ class Sides:
 def measure_long(sides: Sides) -> Ratios:
     xdist = {failures: sides.run("xdist", LONG, failures).seconds for failures in (2, 60)}
     ratios = {}
-    for side in (*WITH_GOAL, "default"):
+    for side in MESH_SIDES:
         green = sides.run(side, LONG, 0).seconds
         for failures, rival in xdist.items():
             red = sides.run(side, LONG, failures).seconds
-            if side in WITH_GOAL:
-                ratios[f"{side}, {failures} failing / green"] = (red / green, GOAL)
-                ratios[f"{side}, {failures} failing / xdist"] = (red / rival, GOAL)
+            ratios[f"{side}, {failures} failing / green"] = (red / green, GOAL)
+            ratios[f"{side}, {failures} failing / xdist"] = (red / rival, GOAL)
     return ratios
 
 
@@ -117,13 +116,13 @@ def measure_busy(sides: Sides) -> Ratios:
             stack.callback(stack.enter_context(subprocess.Popen([sys.executable, "-c", "while True: pass"])).kill)
         return {f"{side}, processes beside a hog":
                 (sides.run(side, LONG, 60).processes / sides.run(side, LONG, 0).processes, GOAL_OF_PROCESSES)
-                for side in WITH_GOAL}
+                for side in MESH_SIDES}
 
 
 def measure_short(sides: Sides) -> Ratios:
-    green = sides.run("independent", SHORT, 0).seconds
+    sides.run("default", SHORT, 0)  # The mesh learns that it is long enough to divide.
     red = {side: sides.run(side, SHORT, 1).seconds for side in sides.commands}
-    return {"independent, short suite, red / green": (red["independent"] / green, GOAL)}
+    return {f"{side}, short suite, red / xdist": (red[side] / red["xdist"], GOAL) for side in MESH_SIDES}
 
 
 def run(arguments: list[str]) -> Ratios:

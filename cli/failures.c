@@ -7,11 +7,9 @@
 #include "cli/report.h"
 #include "cli/text.h"
 #include "proto/base/mem.h"
-#include "proto/base/repeats.h"
 #include "proto/base/u64.h"
 
 #include <string.h>
-#include <strings.h>
 
 #define WHOLE_FAILURES 3 /* the first ones get WHOLE_LINES, and the others BRIEF_LINES */
 #define WHOLE_LINES    40
@@ -112,13 +110,11 @@ static bool is_new_cause(struct failures *self, const json_t *test, size_t numbe
 {
     size_t lines_max = number < WHOLE_FAILURES ? WHOLE_LINES : BRIEF_LINES;
     owned_buf cause = BUF_INIT;
-    owned_buf stable = BUF_INIT;
     (void)put_phase(self, json_object_get(test, "other"), lines_max, &cause);
     (void)put_phase(self, test, lines_max, &cause);
     if (number < WHOLE_FAILURES && captured_count_lines(find_captured(self, test)) > 0)
         buf_puts(&cause, "with its output");
-    repeats_put_stable(buf_str(&cause), &stable);
-    return seen_add(&self->seen, json_in_str(test, "test", ""), buf_str(&stable));
+    return seen_add(&self->seen, json_in_str(test, "test", ""), buf_str(&cause));
 }
 
 /* Returns the message, owned, without its " at test_a.py:1" if the whole module is the error. */
@@ -157,34 +153,13 @@ static bool add_alike(struct failures *self, const json_t *test)
 
 /* ---- before a module has its result ---------------------------------------------------------- */
 
-/* Without the modules before them, many tests may raise one exception and pass later. They must not
- * bury the other failures, so one line stands for all but the first. */
-static bool fold_equal_exception(struct failures *self, const json_t *event)
-{
-    const char *message = json_in_str(json_object_get(event, "result"), "message", "");
-    owned_mem char *first_line = mem_strndup(message, strcspn(message, "\n"));
-    if (json_in_bool(event, "in_order", true) ||
-        strncasecmp(message, "assert", strlen("assert")) == 0 ||
-        seen_add(&self->seen, "/exception", first_line))
-        return false;
-    owned_buf line = BUF_INIT;
-    text_styled(TEXT_BAD, "failing      ", self->terminal->colour, &line);
-    buf_puts(&line, "more tests, also with: ");
-    text_safe(first_line, NAME_SHOWN, &line);
-    buf_putc(&line, '\n');
-    if (seen_add(&self->seen, "/folded", first_line))
-        print_failure(self, &line);
-    return true;
-}
-
 static void show_failing(struct failures *self, const json_t *event)
 {
     const json_t *test = json_object_get(event, "result");
     const char *name = json_in_str(test, "test", ""), *path = json_in_str(event, "module", "");
     if (self->failing_count == FAILING_MAX ||
         json_in_str(result_find_module(self->result, path), "outcome", NULL) ||
-        json_object_get(self->failing, name) || is_equal_error(self, "/failing", test) ||
-        fold_equal_exception(self, event))
+        json_object_get(self->failing, name) || is_equal_error(self, "/failing", test))
         return;
     json_object_set_new(self->failing, name, json_string(path));
     if (strcmp(name, path) == 0)

@@ -28,7 +28,6 @@
 #define FAULTS_SHOWN       20    /* of a class, at the end */
 #define REAL_DIGITS        12    /* a node writes 5 behind the point */
 #define STEP_QUIET_MS      10000 /* without news, before a log names the step of a preparation */
-#define CHECK_DELAY_MS     300   /* for the last failures, which come from other nodes */
 #define TEXT_SHOWN         200
 #define FLAKY_SHOWN        5
 #define RETRY_AFTER_MAX_S  600   /* of one pause, and of all in a row */
@@ -50,7 +49,6 @@ struct follow {
     uint64_t logged_ms; /* when a log last got a line on a slow step; or 0 */
     uint64_t heard_ms;    /* when the node last answered */
     uint64_t answered_ms; /* the same, plus the pauses that it has asked for since */
-    uint64_t check_ms;    /* when the result first had "order_check"; or 0 */
     unsigned ticks;
     size_t idle_repeats; /* modules whose repeats changed no outcome */
     struct seen seen; /* modules, fetches and steps that have been told of */
@@ -130,24 +128,8 @@ static void log_long_tests(struct follow *self)
     }
 }
 
-static void show_order_check(struct follow *self)
-{
-    const char *message =
-        json_in_str(json_object_get(self->result.json, "order_check"), "message", NULL);
-    if (message == NULL || is_quiet(self))
-        return;
-    self->check_ms = self->check_ms ? self->check_ms : clock_mono_ms();
-    if (clock_mono_ms() - self->check_ms < CHECK_DELAY_MS || !seen_add(&self->seen, "/order", ""))
-        return;
-    owned_buf line = BUF_INIT;
-    text_safe(message, TEXT_SHOWN, &line);
-    buf_putc(&line, '\n');
-    terminal_print(&self->terminal, &line);
-}
-
 static void show_status(struct follow *self)
 {
-    show_order_check(self);
     if (!self->options->json)
         log_long_step(self);
     if (!self->terminal.live && !self->options->json)
@@ -481,10 +463,9 @@ static void show_warnings(struct follow *self)
         terminal_print(&self->terminal, &lines);
 }
 
-/* A note on costly repeats says the same, and more. */
 static void put_idle_repeats(const struct follow *self, struct buf *out)
 {
-    if (self->idle_repeats > 0 && notes_costly_repeats(&self->result.projects[0]) == NULL)
+    if (self->idle_repeats > 0)
         buf_printf(out, "repeats: %zu module%s ran again, which changed no outcome\n",
                    self->idle_repeats, self->idle_repeats > 1 ? "s" : "");
 }

@@ -149,11 +149,6 @@ const char *notes_date(const struct result_project *project)
     return find_note(project, MESSAGE_AS_OF);
 }
 
-const char *notes_costly_repeats(const struct result_project *project)
-{
-    return find_note(project, MESSAGE_COSTLY_REPEATS);
-}
-
 static bool is_note(const struct result *result, const char *text, size_t len)
 {
     for (size_t i = 0; i < result->project_count; i++) {

@@ -13,9 +13,6 @@ const char *notes_no_tests(const struct result_project *project);
  * project; else NULL. */
 const char *notes_date(const struct result_project *project);
 
-/* Returns the note that repeats took long and changed nothing, borrowed, or NULL. */
-const char *notes_costly_repeats(const struct result_project *project);
-
 /* Returns a copy of a failure's `message`, owned. If its first line ends with "; " and a project's
  * note, the copy refers to the section of notes_put() instead, so that the note appears once. */
 char *notes_replace_quoted(const struct result *result, const char *message);

@@ -214,13 +214,11 @@ static struct taken take_all(struct agent *self, struct agent_eval *eval,
                             .m = job->m,
                             .n = job->n,
                             .turn = job->turn,
-                            .order = job->order,
+                            .divide_ms = job->divide_ms,
                             .shortfall = job->shortfall,
                             .follows_loss = job->follows_loss,
                             .lost_on = job->lost_on,
-                            .repeats = {.kinds = job->repeats,
-                                        .failures = job->failures,
-                                        .alike = job->alike},
+                            .repeats = {.kinds = job->repeats, .failures = job->failures},
                             .ballot = assign->fence};
         enum work_refusal why = why_not(self, eval, &work);
         if (why) {

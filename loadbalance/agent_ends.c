@@ -113,11 +113,8 @@ void agent_on_ended(struct agent *self, const struct agent_event *event, struct 
         agent_refuse(self, eval, eval->ballot.owner, &entry->work, WORK_UNREADY, out);
     } else if (ending->end == WORK_LEFT) {
         agent_refuse(self, eval, eval->ballot.owner, &entry->work, WORK_FULL, out);
-    } else if (ending->end == WORK_DEFERRED) {
-        agent_refuse(self, eval, eval->ballot.owner, &entry->work, WORK_LACKS, out);
     }
-    bool is_back =
-        ending->end == WORK_REFUSED || ending->end == WORK_LEFT || ending->end == WORK_DEFERRED;
+    bool is_back = ending->end == WORK_REFUSED || ending->end == WORK_LEFT;
     bool is_over = entry->is_stopped && ending->end == WORK_CANCELLED;
     if (is_over || is_back || eval->is_dropped) {
         agent_entry_remove(self, entry);

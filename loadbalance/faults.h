@@ -12,8 +12,7 @@ enum balance_fault {
     BALANCE_KEEP_OLD_PLAN,
     /* A project that was given up is not prepared when its plan arrives later. */
     BALANCE_STAY_GIVEN_UP,
-    /* Deferred modules are forgotten when the last other module gets its result. */
-    BALANCE_STAY_DEFERRED,
+    BALANCE_DIVIDE_AT_LOSS, /* A short suite is divided when it loses its node. */
     /* An evaluation without a chore on a node waits for the chores of others to end. */
     BALANCE_NO_EXTRA_CHORE,
     BALANCE_IGNORE_BONDS, /* Modules that must share a process go to several slots. */

@@ -38,7 +38,7 @@ static bool is_claimable(const struct queue_eval *eval, const struct queue_proje
 static void check_modules(const struct queue_eval *eval, const struct queue_project *project,
                           const char **first)
 {
-    size_t waiting = 0, running = 0, deferred = 0, given_up = 0;
+    size_t waiting = 0, running = 0;
     uint64_t waiting_ms = 0;
     for (uint32_t m = 0; m < project->module_capacity; m++) {
         const struct queue_task *task = &project->modules[m];
@@ -50,17 +50,8 @@ static void check_modules(const struct queue_eval *eval, const struct queue_proj
             /* Timeouts and deaths of nodes reach a module only through its attempt. */
             require(first, task->run != NULL, "a running module has no attempt");
             running++;
-        } else if (task->state == TASK_DEFERRED) {
-            deferred++;
-        } else if (task->state == TASK_GIVEN_UP) {
-            given_up++;
         }
     }
-    /* Deferred modules return to the queue when the project's last other module gets its result.
-     * A module that was given up still gets one, when its error has been stored. */
-    if (deferred > 0)
-        require(first, project->has_deferred && waiting + running + given_up > 0,
-                "a deferred module would never resume");
     require(first,
             project->waiting == waiting && project->waiting_ms == waiting_ms &&
                 project->running == running,

@@ -210,7 +210,6 @@ static bool on_tick(struct queue *self, uint64_t now_ms, struct queue_out *out)
             release_held(self->evals[i], now_ms);
         queue_review_help(self->evals[i], now_ms);
         judge_chores(self, self->evals[i], now_ms, out);
-        queue_order_tick(self->evals[i], now_ms, out);
     }
     queue_review_waits(self);
     return true;
@@ -235,7 +234,7 @@ static void look_for_spare(const struct queue *self, struct queue_eval *eval, ui
         return;
     size_t before = eval->spare;
     eval->looked_ms = now_ms;
-    eval->spare = queue_tail_find(self, eval, NULL, now_ms).count + queue_count_stuck(eval, now_ms);
+    eval->spare = queue_tail_find(self, eval, NULL, now_ms).count + queue_count_needy(eval, now_ms);
     eval->is_news = eval->is_news || (before == 0 && eval->spare > 0);
 }
 
@@ -279,6 +278,8 @@ static uint64_t eval_of(const struct queue_event *event)
 {
     if (event->kind == QUEUE_ENDED)
         return event->ending.work.eval;
+    if (event->kind == QUEUE_LONG)
+        return event->work.eval;
     if (event->kind != QUEUE_MESSAGE)
         return event->eval;
     return event->msg->kind == WIRE_CLAIM ? event->msg->claim.eid : event->msg->refuse.eid;
@@ -366,8 +367,8 @@ void queue_step(struct queue *self, const struct queue_event *event, struct queu
     case QUEUE_BEGUN:
         queue_begun(self, event);
         break;
-    case QUEUE_RAN:
-        queue_ran(self, event, out);
+    case QUEUE_LONG:
+        queue_long(self, event);
         break;
     case QUEUE_STARTS:
         queue_starts(self, event);

@@ -24,7 +24,10 @@
  *   counts only if the client may stop at a failure, or the start is known to be cheap.
  * - of modules with one bond: all that wait, in one session that nobody takes anything from. They go
  *   before the unbound ones, whose length they may well exceed. An undivided project is one bond.
- * - of a short project of which only deferred modules are left (enum work_order): all of them, likewise.
+ * - of a project that is not divided yet (`divide_ms`): all that wait, likewise, also after a loss.
+ *   Nodes may prepare it meanwhile. It is divided when a session reports that its tests have run
+ *   that long, or when a module has become a suspect or was given up, since the others could not
+ *   run after that one.
  * - of the last project, once each of its modules was measured: all that LPT gives to the slot
  *   until the end (longest_first.h), so that it starts once.
  * - where nothing waits: the last modules of the session that has the most left of what it has not
@@ -122,17 +125,16 @@ enum queue_event_kind {
                        ballot: what runs is kept */
     QUEUE_ADD_PROJECT,  /* eval, p, has_plan, estimate_ms (of all its modules; 0: unknown), home,
                            needs, wanted_slots, guessed_slots */
-    QUEUE_ADD_MODULES,  /* eval, p, modules, is_undivided, start_ms, is_timed, may_stop, length:
-                           the project has its plan, these have no record, and the others took so
-                           long */
+    QUEUE_ADD_MODULES,  /* eval, p, modules, is_undivided, divide_ms, start_ms, may_stop: the
+                           project has its plan, and these have no record */
     QUEUE_NEEDS,        /* eval, p, needs */
-    QUEUE_MODULE_OVER,  /* eval, p, m, took_ms, length, is_typical: has a durable record */
+    QUEUE_MODULE_OVER,  /* eval, p, m, took_ms, is_typical: has a durable record */
     QUEUE_PROJECT_OVER, /* eval, p: nothing of it runs, unless it is added again */
     QUEUE_RETRY,        /* eval: tasks that were given up without a record start again */
     QUEUE_DROP,         /* eval, is_kept: sealed, cancelled, or no longer ours */
     QUEUE_MESSAGE,      /* peer, msg: a CLAIM, REFUSE or BEAT */
     QUEUE_BEGUN,        /* peer, work: a module's tests have begun to run, or a chore has a slot */
-    QUEUE_RAN,          /* peer, work, took_ms: a run of a module has ended, so far without a record */
+    QUEUE_LONG,         /* peer, work: the tests of its session have run for `work.divide_ms` */
     QUEUE_STARTS,       /* peer, work, took_ms: what the start of its session has cost so far */
     QUEUE_EXTENDED,     /* peer, work, extra_ms: in total, by which it may outlast its deadline */
     QUEUE_PREPARES,     /* peer, work, step: a chore has reached this step */
@@ -191,7 +193,6 @@ struct queue_event {
     struct ballot ballot;
     uint32_t p, m;
     uint32_t took_ms; /* 0: not measured */
-    struct run_length length; /* of that record, or of all records so far; zeros: `took_ms` */
     bool is_typical;  /* MODULE_OVER: `took_ms` is an estimate for its kin */
     /* ADD_EVAL */
     uint32_t weight;     /* its share, ≥ 1 */
@@ -213,13 +214,13 @@ struct queue_event {
     const struct queue_module *modules;
     size_t module_count;
     bool is_undivided;
-    bool is_timed;     /* its measured length decides on a run in order (queue_order.c) */
+    uint32_t divide_ms; /* as in struct work; no module may have a bond unless it is 0 */
     bool may_stop;     /* the client may cancel the evaluation at a failure */
     uint32_t start_ms; /* of a session, the last time; 0: not known */
     /* PEER, PEER_LOST */
     struct queue_load load;
     enum queue_loss loss;
-    struct work work;           /* BEGUN, RAN, STARTS, EXTENDED, PREPARES */
+    struct work work;           /* BEGUN, LONG, STARTS, EXTENDED, PREPARES */
     uint32_t extra_ms;          /* EXTENDED */
     enum work_step step;        /* PREPARES */
     struct work_ending ending;  /* ENDED */
@@ -236,7 +237,7 @@ struct queue_gave_up {
 /* What a step fills; reused from step to step, valid until the next.
  *
  * Said are: OFFER, when there is work for somebody; ASSIGN and NOWORK, the answers to a CLAIM
- * (`plan` of the ASSIGN's work is for the caller to fill in); CANCEL; STANDS; and WORK to everybody, when
+ * (`plan` of the ASSIGN's work is for the caller to fill in); CANCEL; and WORK to everybody, when
  * an evaluation has come to have something to give out, or nothing more. */
 struct queue_out {
     struct outbox said;
@@ -294,9 +295,6 @@ enum work_step queue_preparation_step(const struct queue *self, uint64_t eval);
  * cloned are not in the queue yet. */
 void queue_count_steps(const struct queue *self, uint64_t eval, size_t project_count,
                        uint32_t counts[static WORK_COLLECTING + 1]);
-
-/* Returns the pending run in order of project `p`. Its `failed` counts only deferred modules. */
-struct order_check queue_order_check(const struct queue *self, uint64_t eval, uint32_t p);
 
 /* If nothing of the evaluation has run for this time because of other work, returns the reason:
  * WORK_AWAITING_SLOT, WORK_AWAITING_INSTALLER or WORK_AWAITING_CHORE. Else WORK_NO_STEP. */

@@ -66,9 +66,7 @@ static void give(struct grant *grant, uint32_t p, uint32_t m, uint16_t session, 
     struct queue_task *task =
         m == WORK_CHORE ? &eval->projects[p].chore : &eval->projects[p].modules[m];
     struct work work = {.eval = eval->id, .p = p, .m = m, .n = ++task->n, .ballot = eval->ballot};
-    enum work_order order = queue_order_of(&eval->projects[p], task);
-    task->repeats.kinds |= (order == WORK_FROM_START ? REPEAT_IN_ORDER : 0u) | (task->lost_on ? REPEAT_LOST : 0u) |
-                           (task->is_second ? REPEAT_LOAD : 0u);
+    task->repeats.kinds |= (task->lost_on ? REPEAT_LOST : 0u) | (task->is_second ? REPEAT_LOAD : 0u);
     struct wire_job_ref job = {.p = p,
                                .m = m,
                                .n = work.n,
@@ -78,10 +76,9 @@ static void give(struct grant *grant, uint32_t p, uint32_t m, uint16_t session, 
                                .follows_loss = task->lost_on != 0,
                                .lost_on = task->lost_on,
                                .turn = (uint8_t)turn_of(grant, &eval->projects[p], task),
-                               .order = (uint8_t)order,
+                               .divide_ms = eval->projects[p].divide_ms,
                                .repeats = (uint8_t)task->repeats.kinds,
-                               .failures = task->repeats.failures,
-                               .alike = task->repeats.alike};
+                               .failures = task->repeats.failures};
     if (grant->given++ == 0)
         outbox_add(&grant->out->said, grant->peer->id, WIRE_ASSIGN)->assign =
             (struct wire_assign){.eid = eval->id, .fence = eval->ballot};
@@ -118,6 +115,7 @@ static bool waits_in_bond(const struct queue_task *task, uint32_t bond)
 }
 
 /* The modules of a bond stay in one session, also after a loss: each session runs all of them.
+ * Bond 0 is a project that is not divided yet.
  * False: they do not fit into this message, so the next claim gets them. */
 static bool give_bond(struct grant *grant, struct queue_project *project, uint32_t bond)
 {
@@ -147,7 +145,7 @@ static bool give_suspect(struct grant *grant)
             is_for_others(grant, &eval->projects[work.p], queue_task_find(eval, &work)))
             continue;
         const struct queue_task *task = queue_task_find(eval, &work);
-        if (task->bond && !queue_task_is_suspect(task))
+        if ((task->bond || eval->projects[work.p].divide_ms) && !queue_task_is_suspect(task))
             return give_bond(grant, &eval->projects[work.p], task->bond);
         queue_task_leave(eval, &eval->projects[work.p], work.m, TASK_RUNNING);
         give(grant, work.p, work.m, 0, true);
@@ -193,8 +191,7 @@ static bool has_wanted(const struct queue_project *project, bool is_part)
 
 static bool is_divided(const struct queue_project *project, uint32_t share_ms, double pace)
 {
-    return share_ms < UINT32_MAX &&
-           (project->running > 0 || share_ms < (uint64_t)((double)project->waiting_ms * pace));
+    return project->running > 0 || share_ms < (uint64_t)((double)project->waiting_ms * pace);
 }
 
 /* The most urgent module and others, in the plan's order. All but the first begin when the one
@@ -254,15 +251,8 @@ static bool give_slot(struct grant *grant)
     struct queue_project *project = &grant->eval->projects[p];
     (void)queue_project_head(project, &m);
     const struct queue_task *task = &project->modules[m];
-    if (task->bond)
+    if (task->bond || project->divide_ms)
         return give_bond(grant, project, task->bond);
-    /* A module that was lost keeps away from the others, also in a run from the start. */
-    if (queue_order_of(project, task) == WORK_FROM_START && task->losses == 0) {
-        if (grant->given > 0 && grant->given + project->waiting >= QUEUE_ASSIGN_MAX)
-            return false; /* the next claim gets all of it */
-        give_session(grant, project, m, UINT32_MAX, 0);
-        return true;
-    }
     if (task->losses == 0) {
         double pace = queue_pace(grant->self, project, grant->eval, grant->now_ms);
         uint32_t least_ms = queue_least_ms(project);
@@ -421,6 +411,9 @@ static const struct queue_project *most_behind(const struct grant *grant)
         if (left_of(project) == 0 || !may_help(grant, project) ||
             (project->behind_ms == 0 && project->waiting <= queue_free_for(grant->eval, project)))
             continue;
+        if (project->divide_ms > 0 && !queue_seems_long(grant->eval, project, grant->now_ms) &&
+            (project->running > 0 || queue_free_for(grant->eval, project) > 0))
+            continue; /* one slot is enough */
         if (!best || left_of(project) / project->slots > left_of(best) / best->slots)
             best = project;
     }

@@ -112,10 +112,7 @@ void queue_refused(struct queue *self, const struct queue_event *event, struct q
         }
         if (refuse->why == WORK_UNREADY && ref->m != WORK_CHORE)
             queue_link_set(run->eval, queue_link_get(run->eval, run->peer), ref->p, 0, LINK_READY);
-        if (refuse->why == WORK_LACKS && ref->m != WORK_CHORE)
-            queue_order_defer(run, event->now_ms, out);
-        else
-            queue_lose(self, run, LOSS_NONE, event->now_ms, out);
+        queue_lose(self, run, LOSS_NONE, event->now_ms, out);
     }
 }
 
@@ -149,16 +146,13 @@ void queue_begun(struct queue *self, const struct queue_event *event)
     run->since_ms = event->now_ms;
 }
 
-void queue_ran(struct queue *self, const struct queue_event *event, struct queue_out *out)
+void queue_long(struct queue *self, const struct queue_event *event)
 {
     struct queue_run *run = find_run(self, event->peer, &event->work, false);
-    if (!run || run->work.m == WORK_CHORE)
+    if (!run)
         return;
-    struct queue_project *project = &run->eval->projects[run->work.p];
-    struct queue_task *task = &project->modules[run->work.m];
-    repeats_add(&task->repeats, event->work.repeats);
-    queue_order_count(project, task, (struct run_length){event->took_ms, task->repeats.startup_ms});
-    queue_order_decide(run->eval, project, event->now_ms, out);
+    run->eval->projects[run->work.p].divide_ms = 0;
+    run->eval->looked_ms = 0;
 }
 
 void queue_extended(struct queue *self, const struct queue_event *event)
@@ -216,7 +210,6 @@ void queue_ended(struct queue *self, const struct queue_event *event, struct que
         break;
     case WORK_REFUSED:
     case WORK_LEFT:
-    case WORK_DEFERRED:
     case WORK_CANCELLED:
         queue_lose(self, run, LOSS_NONE, event->now_ms, out);
         break;
@@ -224,6 +217,19 @@ void queue_ended(struct queue *self, const struct queue_event *event, struct que
 }
 
 /* ---- what the nodes say ---------------------------------------------------------------------- */
+
+/* An attempt shows whether an earlier leader had divided its project. If not, the project's modules
+ * on that node are one session, from which idle slots can take later. */
+static void adopt_division(struct queue *self, struct queue_project *project, struct queue_run *run)
+{
+    const struct queue_run *last = run->previous;
+    if (run->work.divide_ms == 0)
+        project->divide_ms = 0;
+    else if (last && last->session && last->eval == run->eval && last->work.p == project->p)
+        run->session = last->session;
+    else
+        run->session = ++self->session;
+}
 
 static void adopt(struct queue *self, struct queue_peer *peer, const struct wire_running *item,
                   uint64_t now_ms, struct queue_out *out)
@@ -244,6 +250,8 @@ static void adopt(struct queue *self, struct queue_peer *peer, const struct wire
     else
         queue_task_leave(eval, project, item->work.m, TASK_RUNNING);
     struct queue_run *run = queue_run_add(self, eval, peer, &item->work, now_ms);
+    if (!is_chore)
+        adopt_division(self, project, run);
     queue_run_wait(run, item->phase == WORK_WAITING);
     self->stats.adopted++;
 }

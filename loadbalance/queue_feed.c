@@ -62,11 +62,6 @@ static void module_over(struct queue_eval *eval, struct queue_project *project, 
     task->state = TASK_OVER;
 }
 
-static struct run_length find_length(const struct queue_event *event)
-{
-    return event->length.own_ms ? event->length : (struct run_length){.own_ms = event->took_ms};
-}
-
 /* A session that begins with a wanted module cannot get the modules before it, so these may need a
  * further session. That is worth it if a failure may end the run, or the start is known to be
  * cheap. */
@@ -93,10 +88,8 @@ void queue_add_modules(struct queue *self, const struct queue_event *event, stru
         return;
     }
     project->is_over = false;
-    project->length = event->is_timed ? LENGTH_OPEN : LENGTH_GUESSED;
-    project->ran_ms = find_length(event).own_ms;
-    project->startup_ms = find_length(event).startup_ms;
-    project->order_ms = 0;
+    if (project->running == 0 || project->divide_ms > 0) /* else it runs in parts already */
+        project->divide_ms = event->divide_ms;
     project->start_ms = project->start_ms ? project->start_ms : event->start_ms;
     project->has_plan = true;
     eval->wanted_slots = 0;
@@ -108,11 +101,9 @@ void queue_add_modules(struct queue *self, const struct queue_event *event, stru
     for (size_t i = 0; i < event->module_count; i++)
         if (event->modules[i].m < project->module_capacity)
             is_left[event->modules[i].m] = true;
-    for (uint32_t m = 0; m < project->module_capacity; m++) {
-        project->modules[m].ran_ms = 0;
+    for (uint32_t m = 0; m < project->module_capacity; m++)
         if (project->modules[m].state != TASK_NONE && !is_left[m])
             module_over(eval, project, m, out);
-    }
     bool may_start_first = may_start_wanted_first(self, project, event);
     for (size_t i = 0; i < event->module_count; i++) {
         const struct queue_module *module = &event->modules[i];
@@ -130,7 +121,6 @@ void queue_add_modules(struct queue *self, const struct queue_event *event, stru
         task->is_measured = module->is_measured;
         task->is_wanted = module->is_wanted && may_start_first;
         task->kin = module->kin;
-        task->deferred_by = 0;
         task->repeats = (struct repeats){0};
         queue_task_wait(eval, project, module->m);
     }
@@ -144,7 +134,6 @@ static void learn(struct queue_project *project, const struct queue_event *event
     uint32_t took_ms = event->took_ms;
     if (took_ms == 0 || task->state == TASK_NONE || task->state == TASK_OVER)
         return;
-    queue_order_count(project, task, find_length(event));
     project->spent_ms += took_ms;
     project->thought_ms += task->estimate_ms;
 }
@@ -177,8 +166,6 @@ void queue_module_over(struct queue *self, const struct queue_event *event, stru
         module_over(eval, project, event->m, out);
         if (event->is_typical)
             teach_kin(eval, &project->modules[event->m], event->took_ms);
-        if (!BALANCE_BREAKS(self, BALANCE_STAY_DEFERRED))
-            queue_order_decide(eval, project, event->now_ms, out);
     } else {
         self->stats.ignored++;
     }

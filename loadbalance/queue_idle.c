@@ -44,11 +44,15 @@ bool queue_is_stuck(const struct queue_eval *eval, const struct queue_project *p
            queue_free_for(eval, project) == 0;
 }
 
-size_t queue_count_stuck(const struct queue_eval *eval, uint64_t now_ms)
+size_t queue_count_needy(const struct queue_eval *eval, uint64_t now_ms)
 {
     size_t count = 0;
-    for (uint32_t p = 0; p < eval->project_count; p++)
-        count += queue_is_stuck(eval, &eval->projects[p], now_ms);
+    for (uint32_t p = 0; p < eval->project_count; p++) {
+        const struct queue_project *project = &eval->projects[p];
+        count += queue_is_stuck(eval, project, now_ms) ||
+                 (project->ready + project->preparing < eval->queue->peer_count &&
+                  queue_seems_long(eval, project, now_ms));
+    }
     return count;
 }
 

@@ -3,7 +3,7 @@
  * projects in their order; queue_peer.c: nodes, what is ready on them, attempts; queue_rest.c: what
  * running sessions have not begun; queue_part.c: the last project; queue_offer.c: whom to tell;
  * queue_loss.c: whose fault; queue_idle.c: work on full nodes while others are idle;
- * queue_order.c: runs in order; queue_wait.c: steps and waits.
+ * queue_wait.c: steps and waits.
  */
 #ifndef LOADBALANCE_QUEUE_INNER_H
 #define LOADBALANCE_QUEUE_INNER_H
@@ -25,16 +25,8 @@ enum task_state {
     TASK_NONE,
     TASK_WAITING,
     TASK_RUNNING,
-    TASK_DEFERRED, /* until the length of its suite is known */
     TASK_OVER,
     TASK_GIVEN_UP,
-};
-
-enum suite_length {
-    LENGTH_GUESSED, /* by each slot, which defers a module only if the suite seems short */
-    LENGTH_OPEN,
-    LENGTH_SHORT,
-    LENGTH_LONG,
 };
 
 /* A module, or a project's chore. */
@@ -46,9 +38,6 @@ struct queue_task {
     uint8_t state;
     bool is_measured;
     bool is_wanted;
-    uint32_t ran_ms; /* of its first run, which counts in its project's `ran_ms`; or 0 */
-    uint16_t deferred_n;  /* the attempt that was deferred … */
-    uint64_t deferred_by; /* … and its node; 0: none was */
     struct repeats repeats;
     bool is_second; /* it was passed on because its result was doubted */
     uint8_t shortfall; /* as in struct work */
@@ -68,11 +57,7 @@ struct queue_project {
     bool is_known;
     bool has_plan;
     bool is_over;
-    bool has_deferred;
-    enum suite_length length;
-    uint64_t ran_ms; /* the sum of the first runs that have ended */
-    uint32_t startup_ms; /* the longest among them, if they leave it out */
-    uint32_t order_ms;   /* the expected time of the run in order, once that is decided */
+    uint32_t divide_ms; /* as in struct work */
     bool is_unready; /* needs a chore, and nobody does it: counted in its evaluation */
     uint8_t failures;
     struct queue_needs needs;
@@ -262,7 +247,7 @@ void queue_project_over(struct queue *self, const struct queue_event *event, str
 void queue_ended(struct queue *self, const struct queue_event *event, struct queue_out *out);
 void queue_refused(struct queue *self, const struct queue_event *event, struct queue_out *out);
 void queue_begun(struct queue *self, const struct queue_event *event);
-void queue_ran(struct queue *self, const struct queue_event *event, struct queue_out *out);
+void queue_long(struct queue *self, const struct queue_event *event);
 void queue_starts(struct queue *self, const struct queue_event *event);
 void queue_extended(struct queue *self, const struct queue_event *event);
 void queue_prepares(struct queue *self, const struct queue_event *event);
@@ -305,23 +290,6 @@ bool queue_project_head(const struct queue_project *project, uint32_t *m);
 
 /* The first module that waits (no suspect) in the plan's order, from `m` on; false: none. */
 bool queue_project_next(struct queue_project *project, uint32_t *m);
-
-/* ---- queue_order.c --------------------------------------------------------------------------- */
-
-/* Ends an attempt (freed) whose module failed without the modules before it. */
-void queue_order_defer(struct queue_run *run, uint64_t now_ms, struct queue_out *out);
-
-/* Adds a module's run to the length of its suite, if it is the first one. */
-void queue_order_count(struct queue_project *project, struct queue_task *task,
-                       struct run_length length);
-
-/* Lets the deferred modules go on, if the length of the suite is known. The tick also counts the
- * running modules. */
-void queue_order_decide(struct queue_eval *eval, struct queue_project *project, uint64_t now_ms,
-                        struct queue_out *out);
-void queue_order_tick(struct queue_eval *eval, uint64_t now_ms, struct queue_out *out);
-
-enum work_order queue_order_of(const struct queue_project *project, const struct queue_task *task);
 
 /* ---- queue_peer.c ------------------------------------------------------------------------------
  */
@@ -369,6 +337,11 @@ double queue_pace(const struct queue *self, const struct queue_project *project,
 /* The predicted remaining time of the modules that have been handed out, in ms. */
 uint64_t queue_running_ms(const struct queue *self, const struct queue_eval *eval, uint64_t now_ms);
 
+/* Whether a project that is not divided yet is predicted to run until it is. That only decides
+ * whether other nodes prepare it. */
+bool queue_seems_long(const struct queue_eval *eval, const struct queue_project *project,
+                      uint64_t now_ms);
+
 /* The last modules of a session, none of which has begun: with the start of another session they
  * take about as long as those that stay. They follow each other in the list of its node. */
 struct queue_tail {
@@ -391,8 +364,8 @@ uint32_t queue_free_for(const struct queue_eval *eval, const struct queue_projec
 bool queue_is_stuck(const struct queue_eval *eval, const struct queue_project *project,
                     uint64_t now_ms);
 
-/* The projects that are stuck. */
-size_t queue_count_stuck(const struct queue_eval *eval, uint64_t now_ms);
+/* The projects that another node should prepare: they are stuck, or seem long. */
+size_t queue_count_needy(const struct queue_eval *eval, uint64_t now_ms);
 
 /* Is the node full, while enough idle ones exist for all projects that nobody has? */
 bool queue_is_hoarding(const struct queue_eval *eval, const struct queue_peer *peer);

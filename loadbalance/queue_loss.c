@@ -101,6 +101,9 @@ void queue_lose(struct queue *self, struct queue_run *run, enum loss loss, uint6
         project->ready + project->preparing > 0)
         loss = LOSS_NONE;
     enum blame blame = judge(self, task, &work, loss, now_ms);
+    if (work.m != WORK_CHORE && (blame != BLAME_NONE || queue_task_is_suspect(task) ||
+                                 BALANCE_BREAKS(self, BALANCE_DIVIDE_AT_LOSS)))
+        project->divide_ms = 0;
     if (blame != BLAME_NONE) {
         task->state = TASK_GIVEN_UP;
         queue_give_up(self, &work, blame, out);

@@ -62,6 +62,14 @@ void queue_run_wait(struct queue_run *run, bool is_waiting)
     project->behind_ms += was_behind ? -(uint64_t)estimate_ms : estimate_ms;
 }
 
+bool queue_seems_long(const struct queue_eval *eval, const struct queue_project *project,
+                      uint64_t now_ms)
+{
+    return project->divide_ms > 0 && project->behind_ms > 0 &&
+           (double)project->behind_ms * queue_pace(eval->queue, project, eval, now_ms) >=
+               project->divide_ms;
+}
+
 /* ---- tails ----------------------------------------------------------------------------------- */
 
 /* The attempts of a session that have not begun, from `first` on. */
@@ -110,8 +118,7 @@ struct queue_tail queue_tail_find(const struct queue *self, const struct queue_e
     for (size_t i = 0; i < self->peer_count && eval->behind > 0; i++)
         for (struct queue_run *run = self->peers[i]->first; run; run = run->next) {
             if (run->eval != eval || !is_behind(run) || queue_task_find(eval, &run->work)->bond ||
-                queue_order_of(&eval->projects[run->work.p], queue_task_find(eval, &run->work)) ==
-                    WORK_FROM_START ||
+                eval->projects[run->work.p].divide_ms > 0 ||
                 (link && !(queue_link_bits(link, run->work.p) & LINK_READY)))
                 continue;
             struct backlog backlog = measure_backlog(run);

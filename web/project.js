@@ -191,7 +191,6 @@ export function project(main, id, name) {
     if (names.length === 1) showTimes(doc);
     fill(
       check,
-      doc.order_check && make('p', { className: 'takeover' }, doc.order_check.message),
       own.suggested_as_of &&
         doc.options &&
         may('evaluate', 'submit') &&

@@ -175,8 +175,8 @@ export function submission(like) {
             input('options', 'Other options, as JSON', { spellcheck: false, placeholder: '{"python": "3.12"}' }),
           ),
           sides(
-            input('strict', 'Strict: replace no package, and repeat no failure alone', { type: 'checkbox' }),
-            input('independent', 'Independent: the order of the modules does not matter', { type: 'checkbox' }),
+            input('strict', 'Strict: replace no package, and ignore no failed build', { type: 'checkbox' }),
+            input('independent', 'Independent: each module can run by itself', { type: 'checkbox' }),
           ),
           list,
         ),

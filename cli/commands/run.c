@@ -118,13 +118,13 @@ static const struct opt_row rows[] = {
      .offset = offsetof(struct run_options, strict_requirements)},
     {.flag = "strict",
      .type = OPT_BOOL,
-     .help = "Judge as pytest does: a failed test gets no second run alone, and a package that "
-             "cannot be installed or a failed build is an error",
+     .help = "Judge as pytest does: a package that cannot be installed, a failed build or an "
+             "error at Python's exit fails the run, and an instructor's test gets no run alone",
      .offset = offsetof(struct run_options, strict)},
     {.flag = "independent",
      .type = OPT_BOOL,
-     .help = "Each module can run by itself and harms no other, so a failed one runs neither alone "
-             "nor after the modules before it",
+     .help = "Each module can run by itself: divide the suite at once, import no other test "
+             "modules, and repeat no failure",
      .offset = offsetof(struct run_options, independent)},
     {.flag = "dist",
      .type = OPT_CHOICE,
@@ -132,7 +132,7 @@ static const struct opt_row rows[] = {
      .fallback = "auto",
      .help = "How a suite is divided among slots: by modules (loadfile), with long modules in "
              "parts (load), or not at all (no). auto is the dist of testmesh.ini, or else "
-             "loadfile",
+             "one process for 3 s (60 s for a class) and then loadfile",
      .offset = offsetof(struct run_options, dist)},
     {.flag = "cov",
      .type = OPT_BOOL,

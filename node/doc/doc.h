@@ -214,6 +214,7 @@ struct doc_req {
     const struct doc_grading *grading; /* how they count; NULL: nothing is said */
     const struct doc_search *search;   /* NULL: an evaluation of tests */
     struct doc_hand_in hand_in;
+    bool is_class;      /* it was sent with the layout "class" */
     struct hash secret; /* blob: the token and the values of `env` (node/eval/secret.h); or none */
     bool statuses;      /* the commits' statuses are to be told to the repositories' host */
     const char *by;     /* who asked for it, in their own words; or NULL */
@@ -320,6 +321,7 @@ struct doc_plan {
     bool is_over_limit;
     struct doc_fault fault; /* of the collection, where no module tells it */
     bool is_undivided;      /* all modules go to one session */
+    bool is_divided;        /* by its settings or size, it does not even begin in one session */
     /* The next three need `doc_req.pythons`, and bind every node that prepares the project. */
     const char *python;        /* "3.11" */
     const char *left_out; /* the lines of its requirements that are not installed; or NULL */
@@ -403,6 +405,7 @@ struct doc_rec {
     const char *repeated;  /* why an earlier run did not count; or NULL */
     uint32_t repeats;      /* a set of enum repeat */
     bool repeat_changed;   /* other tests failed in its first run */
+    bool is_divided;       /* of own tests: its session had only a part of the suite */
     struct run_length length;
     uint32_t repeat_ms;    /* of repeats, just before `start_ms` */
     bool follows_loss;     /* an earlier attempt began and was lost */
@@ -660,6 +663,13 @@ void delta_each_blob(const struct delta *self, doc_blob_fn *fn, void *arg);
 static inline bool doc_has_given_tests(const struct doc_req *req)
 {
     return req->grading && req->grading->module_count > 0;
+}
+
+/* Says whether project `p` is a student's work that gets a mark. */
+static inline bool doc_is_marked(const struct doc_req *req, uint32_t p)
+{
+    return req->grading || req->is_class || req->hand_in.assignment ||
+           req->projects[p].student.platform;
 }
 
 /* Says whether projects are always built, and get all their groups for tests. That holds neither

@@ -223,6 +223,7 @@ static const struct field doc_plan_rows[] = {
     {"over_limit", FIELD_BOOL(is_over_limit)},
     {"fault", FIELD_OBJECT(fault, doc_fault)},
     {"undivided", FIELD_BOOL(is_undivided)},
+    {"divided", FIELD_BOOL(is_divided)},
     {"python", FIELD_TEXT(python, DOC_NAME_MAX)},
     {"left_out", FIELD_TEXT(left_out, DOC_LEFT_OUT_MAX)},
     {"services", FIELD_UINT(services, UINT32_MAX)},

@@ -165,6 +165,7 @@ static const struct field doc_req_rows[] = {
     {FIELD_CUSTOM(.write = write_hand_in, .read = read_hand_in, .copy = copy_hand_in)},
     {"secret", FIELD_HASH(secret)},
     {"statuses", FIELD_BOOL(statuses)},
+    {"class", FIELD_BOOL(is_class)},
     {"by", FIELD_TEXT(by, DOC_BY_MAX)},
     {"rerun_of", FIELD_UINT(rerun_of, ID_EVAL_MAX)},
     {"origin", FIELD_UINT(origin, ID_EVAL_MAX)},

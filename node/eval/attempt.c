@@ -236,9 +236,10 @@ static void add_repeats(const struct attempt *attempt, const struct verdict_resu
                         struct doc_rec *rec)
 {
     struct repeats repeats = attempt->work.repeats;
-    rec->repeats = repeats.kinds;
+    rec->repeats = repeats.kinds & ~(uint32_t)REPEAT_FROM_START;
     rec->repeat_changed = repeats.failures != 0 && repeats.failures != verdict->failures;
     rec->repeat_ms = attempt->repeat_ms;
+    rec->is_divided = attempt->is_divided;
 }
 
 /* After a build that lacked its tools, a test may fail only because of that. A skipped test costs
@@ -351,7 +352,7 @@ void attempt_end(struct attempt *attempt_owned, enum work_end end, enum blame bl
                  const struct delta *delta)
 {
     struct work_ending ending = {
-        .work = attempt_owned->work, .end = end, .blame = blame, .took_ms = attempt_owned->first_ms};
+        .work = attempt_owned->work, .end = end, .blame = blame};
     tell_end(attempt_owned, &ending, delta);
 }
 
@@ -458,7 +459,7 @@ void attempt_over(struct attempt *attempt, struct job_result *result)
                          rec.p == doc_student_count(doc->req) + DOC_CONTROL_SOLUTION);
         check_limits(result, &rec);
         rec.length = result->length;
-        attempt_end(attempt, result->next.act == NEXT_KEEP ? WORK_DEFERRED : WORK_DONE, BLAME_NONE,
+        attempt_end(attempt, WORK_DONE, BLAME_NONE,
                     &(struct delta){.id = work->eval, .res = &rec, .res_count = 1});
     }
 }

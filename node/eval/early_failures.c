@@ -6,34 +6,24 @@
 #include "node/eval/internal.h"
 #include "proto/base/json.h"
 
-#include <string.h>
-
 #define LINES_MAX (8u << 20) /* bytes; later failures are seen only in the results */
 
-/* Appends one line. `modules_before` counts the preceding modules that the same process has run.
- * "in_order" says that the failure cannot be due to missing predecessors, or that the test gets no
- * other run. "strict" says that it gets no run alone. */
-static void record_failure(void *arg, const char *module, size_t modules_before, struct buf *cases)
+/* Appends one line. Clients of 0.8.0 hold a failure back unless "in_order" and "strict" are set. */
+static void record_failure(void *arg, const char *module, struct buf *cases)
 {
     struct project *project = arg;
-    const struct doc *doc = executor_doc(project->owner, project->eval);
-    const struct doc_plan *plan = doc ? doc_plan(doc, project->p) : NULL;
     struct json_out out;
-    if (!plan || project->early.len + cases->len > LINES_MAX)
+    if (project->early.len + cases->len > LINES_MAX)
         return;
-    bool is_next = modules_before < plan->module_count &&
-                   strcmp(plan->modules[modules_before].path, module) == 0;
     variables_mask_cases(&project->secrets, cases);
     if (cases->len == 0)
         return;
-    bool is_independent = project_is_independent(project);
     json_out_init(&out, &project->early);
     json_out_open_object(&out);
     json_out_key_str(&out, "module", module);
-    json_out_key_bool(&out, "in_order",
-                      is_next || plan->is_undivided || modules_before == JOB_EARLY_FINAL ||
-                          is_independent || neighbours_suffice(&project->neighbours));
-    json_out_key_bool(&out, "strict", doc->req->options.has_strict_verdicts || is_independent);
+    json_out_key_bool(&out, "in_order", true);
+    json_out_key_bool(&out, "strict", true);
+    json_out_key_bool(&out, "divided", project->is_divided);
     json_out_key(&out, "result");
     json_out_raw(&out, cases->data, cases->len - 1);
     json_out_close_object(&out);

@@ -1,6 +1,6 @@
 /* early_failures: keeps the failures of tests as they happen on this node, so that clients that
- * follow an evaluation see them before the module ends. They are not results: a later run of the
- * module may decide otherwise. */
+ * follow an evaluation see them before the module ends. They are not results: a repeat after load
+ * or a loss may decide otherwise. */
 #ifndef NODE_EVAL_EARLY_FAILURES_H
 #define NODE_EVAL_EARLY_FAILURES_H
 
@@ -14,7 +14,7 @@ struct project;
  * every reader see all tests. */
 struct job_early early_failures_hook(struct project *project, const struct doc *doc);
 
-/* Returns the failures so far as JSON lines {"module", "in_order", "result"}, with secrets masked.
+/* Returns the failures so far as JSON lines {"module", "result", …}, with secrets masked.
  * Lines are only appended. The buffer is valid until control returns to the event loop. Returns
  * NULL if the project is not on this node. */
 const struct buf *early_failures_lines(const struct executor *executor, uint64_t eval);

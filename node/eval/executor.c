@@ -283,17 +283,19 @@ uint32_t executor_known_ms(const struct executor *self, const struct doc *doc, u
 /* These keys are remembered like the paths of modules, none of which begins with a slash. */
 #define KNOWN_KEY "/known"
 
-static char *make_slots_key(const struct doc *doc)
+static char *make_selection_key(const struct doc *doc, const char *what)
 {
-    return mem_printf("/slots/%016" PRIx64, lineage_selection(&doc->req->options));
+    return mem_printf("/%s/%016" PRIx64, what, lineage_selection(&doc->req->options));
 }
 
 struct lineage_memory executor_recall(void *self, const struct doc *doc, uint32_t p)
 {
-    owned_mem char *slots_key = make_slots_key(doc);
+    owned_mem char *slots_key = make_selection_key(doc, "slots");
+    owned_mem char *tests_key = make_selection_key(doc, "length");
     return (struct lineage_memory){.is_known = executor_known_ms(self, doc, p, KNOWN_KEY) > 0,
                                    .start_ms = executor_known_ms(self, doc, p, EXECUTOR_START),
-                                   .slots = executor_known_ms(self, doc, p, slots_key)};
+                                   .slots = executor_known_ms(self, doc, p, slots_key),
+                                   .tests_ms = executor_known_ms(self, doc, p, tests_key)};
 }
 
 void executor_remember(struct executor *self, const struct doc *doc, uint32_t p, const char *path,
@@ -351,24 +353,29 @@ void executor_learn(struct executor *self, const struct delta *delta)
     }
 }
 
-/* Remembers how many slots a lone project is worth, if all its modules have run. */
-static void learn_length(struct executor *self, const struct doc *doc)
+/* If all modules of a project have run, remembers how long its tests take, and how many slots it is
+ * worth when it is alone. The store averages, so a cap lets a suite count as short again soon. */
+static void learn_length(struct executor *self, const struct doc *doc, uint32_t p)
 {
-    const struct doc_plan *plan = doc_plan(doc, 0);
-    uint64_t total_ms = 0, longest_ms = 0;
-    if (doc->req->project_count != 1 || doc->req->grading || !plan || plan->module_count == 0)
+    const struct doc_plan *plan = doc_plan(doc, p);
+    uint64_t total_ms = 0, longest_ms = 0, tests_ms = 0;
+    if (doc_is_marked(doc->req, p) || !plan || plan->module_count == 0)
         return;
     for (uint32_t m = 0; m < plan->module_count; m++) {
-        const struct doc_rec *rec = doc_counted(doc, 0, m);
+        const struct doc_rec *rec = doc_counted(doc, p, m);
         if (!rec || !rec->real)
             return;
         total_ms += rec->ms;
-        longest_ms = plan->is_undivided ? total_ms : u64_max(longest_ms, rec->ms);
+        longest_ms = u64_max(longest_ms, rec->ms);
+        tests_ms += rec->length.own_ms;
     }
-    owned_mem char *key = make_slots_key(doc);
-    uint32_t slots = placement_count_slots(total_ms, longest_ms);
-    if (slots != u64_max(executor_known_ms(self, doc, 0, key), 1))
-        executor_remember(self, doc, 0, key, slots);
+    owned_mem char *tests_key = make_selection_key(doc, "length");
+    executor_remember(self, doc, p, tests_key, (uint32_t)u64_min(tests_ms, 2 * REPEATS_WHOLE_MS));
+    bool is_one_session = plan->is_undivided || (!plan->is_divided && tests_ms < REPEATS_WHOLE_MS);
+    owned_mem char *key = make_selection_key(doc, "slots");
+    uint32_t slots = placement_count_slots(total_ms, is_one_session ? total_ms : longest_ms);
+    if (doc->req->project_count == 1 && slots != u64_max(executor_known_ms(self, doc, p, key), 1))
+        executor_remember(self, doc, p, key, slots);
 }
 
 void executor_learn_final(struct executor *self, uint64_t eval)
@@ -376,10 +383,11 @@ void executor_learn_final(struct executor *self, uint64_t eval)
     const struct doc *doc = executor_doc(self, eval);
     if (!doc || !doc->req || doc->req->search || !doc->seal)
         return;
-    learn_length(self, doc);
-    for (uint32_t p = 0; p < doc->req->project_count; p++)
+    for (uint32_t p = 0; p < doc->req->project_count; p++) {
+        learn_length(self, doc, p);
         if (doc_plan(doc, p) && executor_known_ms(self, doc, p, KNOWN_KEY) == 0)
             executor_remember(self, doc, p, KNOWN_KEY, 1);
+    }
     for (size_t i = 0; i < doc->seal->vec_count; i++) {
         const struct doc_rec *rec = &doc->seal->vec[i];
         const struct doc_plan *plan = find_plan(doc, rec);

@@ -31,9 +31,13 @@ struct executor_events {
     /* The module's own tests begin to run. May be NULL. */
     void (*begun)(void *arg, const struct work *work);
 
-    /* They have run, the first time for `ran_ms` (0: not to their end), and wait for another run or
-     * for the end of their process. Until then the module holds nothing up. May be NULL. */
-    void (*waits)(void *arg, const struct work *work, uint32_t ran_ms);
+    /* They have run, and wait for another run or for the end of their process. Until then the
+     * module holds nothing up. May be NULL. */
+    void (*waits)(void *arg, const struct work *work);
+
+    /* The tests in the module's slot have run for `work->divide_ms`. It is repeated every second.
+     * May be NULL. */
+    void (*runs_long)(void *arg, const struct work *work);
     void (*progress)(void *arg, const struct work *work, const struct doc_tally *tally);
 
     /* The module may outlast its deadline by so much in total. May be NULL. */

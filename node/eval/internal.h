@@ -38,6 +38,7 @@ struct project {
     uint64_t started_ms; /* of the chore */
     bool is_preparing;   /* a chore is under way: from executor_prepare() to its end */
     prepare_done_fn *after_check; /* not NULL: `busy` waits for a self-check */
+    bool is_divided;     /* a session here has had only a part of its suite */
     bool has_modules;    /* it got to its end once */
     bool is_cancelled;   /* its preparation takes no further slot, and serves no further chore */
     bool is_dropped;     /* freed with its last job */
@@ -57,8 +58,8 @@ struct attempt {
     uint64_t start_ms; /* 0: not yet */
     uint64_t extra_ms; /* by which it may outlast its ordinary deadline */
     bool is_repeat;    /* of a disturbed run, here or elsewhere: it gets a core, and runs once */
+    bool is_divided;   /* as in struct doc_rec */
     uint32_t repeat_ms; /* as in struct doc_rec */
-    uint32_t first_ms; /* the duration of its first run here; 0 before the end of that */
     uint64_t earned_ms; /* `extra_ms`, and what is too little to report yet */
     char repeated[160]; /* why this node repeats it, as in struct job_result */
     uint32_t plain_failures; /* of the first run, if it had only DISTURBANCE_PLAIN; else 0 */

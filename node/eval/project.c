@@ -1,6 +1,7 @@
 /* project: from a bundle to a tree, an environment and a plan. */
 #include "node/prepare/job_options.h"
 #include "node/doc/doc_runs.h"
+#include "node/doc/unordered.h"
 #include "node/eval/divide.h"
 #include "node/eval/internal.h"
 #include "node/prepare/recipe_text.h"
@@ -204,6 +205,10 @@ static void add_collection(const struct project *project, const struct prepared 
     bool fits = job_options_fits_one_process(plan->modules, plan->module_count);
     plan->fault = own->fault;
     plan->is_undivided = fits && (is_asked || own->is_undivided);
+    struct setting_value dist = prepared->recipe.settings[SETTING_DIST];
+    plan->is_divided = !plan->is_undivided &&
+                       (!fits || (dist.origin != FROM_DEFAULT && dist.number != DIST_NO) ||
+                        project_is_independent(project) || unordered_is_asked(options));
     if (fits || !(is_asked || own->is_undivided))
         return;
     plan->is_over_limit = true;

@@ -14,8 +14,6 @@
 
 #include "node/doc/doc_options.h"
 #include "node/doc/doc_runs.h"
-#include "node/doc/unordered.h"
-#include "node/eval/divide.h"
 #include "node/eval/early_failures.h"
 #include "node/eval/suite.h"
 #include "node/prepare/activity.h"
@@ -31,10 +29,7 @@
 #include <string.h>
 
 #define EXTEND_MS 1000
-
-/* The limit among others for a module that was never timed. In a class, where a module that takes
- * long usually hangs, it is shorter. */
-#define LONE_UNKNOWN_MS 60000
+#define WATCH_MS  100 /* between looks at the time of a suite that is not divided yet */
 
 struct slot_run {
     struct slot_run *next_run; /* in the executor's list */
@@ -53,6 +48,9 @@ struct slot_run {
     struct job *job;         /* runs the batch before `next`; or NULL */
     struct event *advance;
     struct event *timer;  /* extends the deadlines, and polls the session */
+    struct event *watch;  /* tells the leader when it may divide the suite */
+    uint32_t divide_ms;   /* as in struct work */
+    uint64_t tests_ms;    /* of the sessions that have ended */
     bool is_quiet;        /* the session repeats disturbed modules */
     bool is_whole;        /* the session's modules must run together in one process */
     uint64_t extended_ms; /* when the deadlines were last extended */
@@ -113,17 +111,24 @@ static void poll_session(struct slot_run *self)
     events->starts(config->arg, &attempt->work, start_ms);
 }
 
+/* Returns NULL if all attempts have ended. */
+static const struct attempt *find_first_attempt(const struct slot_run *self)
+{
+    for (size_t i = 0; i < self->count; i++)
+        if (self->modules[i])
+            return self->modules[i];
+    return NULL;
+}
+
 /* The attempt only names the project: the import may be that of any module of the session. */
 static void report_slow_import(const struct slot_run *self)
 {
     const struct executor_config *config = &self->project->owner->config;
     struct work_activity activity;
-    size_t at = 0;
-    while (at < self->count && !self->modules[at])
-        at++;
-    if (at < self->count && config->events->activity &&
+    const struct attempt *attempt = find_first_attempt(self);
+    if (attempt && config->events->activity &&
         activity_find_import(session_job(self->session), &self->project->secrets, &activity))
-        config->events->activity(config->arg, &self->modules[at]->work, &activity);
+        config->events->activity(config->arg, &attempt->work, &activity);
 }
 
 static void on_timer(evutil_socket_t fd, short what, void *arg)
@@ -136,6 +141,27 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
         return;
     report_slow_import(self);
     poll_session(self);
+}
+
+/* Returns how much longer the tests must run before the suite may be divided. */
+static uint32_t find_whole_ms(const struct slot_run *self)
+{
+    uint64_t ms = self->tests_ms + (self->session ? session_tests_ms(self->session) : 0);
+    return self->divide_ms - (uint32_t)u64_min(ms, self->divide_ms);
+}
+
+static void on_watch(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    struct slot_run *self = arg;
+    const struct executor_config *config = &self->project->owner->config;
+    const struct attempt *attempt = find_first_attempt(self);
+    bool is_long = find_whole_ms(self) == 0;
+    event_add(self->watch, is_long ? &(struct timeval){.tv_sec = EXTEND_MS / 1000}
+                                   : &(struct timeval){.tv_usec = WATCH_MS * 1000L});
+    if (is_long && attempt && config->events->runs_long)
+        config->events->runs_long(config->arg, &attempt->work);
 }
 
 /* Returns the job settings that the project's modules share. `is_given` selects the files for the
@@ -225,22 +251,14 @@ static void on_turn(void *arg, size_t module)
     report_begun(self->modules[self->current]);
 }
 
-static void on_ran(void *arg, size_t module, uint64_t took_ms, struct repeats repeats)
-{
-    const struct slot_run *self = arg;
-    struct attempt *attempt = self->modules[self->first + module];
-    repeats_add(&attempt->work.repeats, repeats);
-    if (attempt->first_ms == 0)
-        attempt->first_ms = (uint32_t)u64_min(took_ms, UINT32_MAX);
-}
-
-static void on_waits(void *arg, size_t module)
+static void on_waits(void *arg, size_t module, uint32_t cause)
 {
     const struct slot_run *self = arg;
     const struct executor_config *config = &self->project->owner->config;
-    const struct attempt *attempt = self->modules[self->first + module];
+    struct attempt *attempt = self->modules[self->first + module];
+    attempt->work.repeats.kinds |= cause;
     if (config->events->waits)
-        config->events->waits(config->arg, &attempt->work, attempt->first_ms);
+        config->events->waits(config->arg, &attempt->work);
 }
 
 static void on_progress(void *arg, size_t module, const struct job_counts *counts)
@@ -257,8 +275,9 @@ static void queue_repeat(struct slot_run *self, size_t module, const char *why)
     log_info("module_repeated", "eval=%" PRIu64 " project=%u module=%u %s", work->eval, work->p,
              work->m, why);
     attempt->is_repeat = true;
+    attempt->start_ms = 0;
     snprintf(attempt->repeated, sizeof attempt->repeated, "%s", why);
-    on_waits(self, module);
+    on_waits(self, module, 0);
     append_attempt(self, detach_attempt(self, self->first + module));
 }
 
@@ -289,36 +308,28 @@ static void on_over(void *arg, size_t module, struct job_result *result)
     if (result->next.act == NEXT_QUIET) {
         if (result->verdict.disturbance.kind == DISTURBANCE_PLAIN)
             attempt->plain_failures = failures;
-        repeats_add(&attempt->work.repeats,
-                    (struct repeats){.kinds = result->next.cause,
-                                     .failures = result->verdict.failures,
-                                     .alike = result->next.skips_order ? result->causes : 0});
-        if (attempt->work.repeats.alike)
-            attempt->work.order = result->next.skips_order ? WORK_LONG : WORK_FROM_START;
-        queue_repeat(self, module,
-                     result->next.is_disturbed ? result->disturbed : "load had changed a failure");
+        repeats_add(&attempt->work.repeats, (struct repeats){.kinds = result->next.cause,
+                                                             .failures = result->verdict.failures});
+        queue_repeat(self, module, result->disturbed);
         return;
     }
     /* If the repeat has as many failures as the first run, load was not their cause. */
     if (failures == 0 || failures != attempt->plain_failures)
         memcpy(result->repeated, attempt->repeated, sizeof result->repeated);
-    if (attempt->work.order == WORK_FROM_START && result->verdict.outcome == OUTCOME_PASSED)
-        snprintf(result->repeated, sizeof result->repeated,
-                 "they failed in a session that lacked the files before them");
     date_run(self, module, result);
     attempt_over(detach_attempt(self, self->first + module), result);
 }
 
 /* The session has returned a module without a result, so it goes back to the leader. A repeat stays
  * in this slot run, because the mesh would hand it out as a first run. */
-static void on_left(void *arg, size_t module, bool is_deferred)
+static void on_left(void *arg, size_t module)
 {
     struct slot_run *self = arg;
     struct attempt *attempt = detach_attempt(self, self->first + module);
     if (attempt->is_repeat)
         append_attempt(self, attempt);
     else
-        attempt_end(attempt, is_deferred ? WORK_DEFERRED : WORK_LEFT, BLAME_NONE, NULL);
+        attempt_end(attempt, WORK_LEFT, BLAME_NONE, NULL);
 }
 
 static void on_timed_out(void *arg)
@@ -354,6 +365,7 @@ static void on_session_done(void *arg)
     if (start_ms > 0 && doc && doc->req)
         executor_remember(project->owner, doc, project->p, EXECUTOR_START, start_ms);
     extend_deadlines(self);
+    self->tests_ms += session_tests_ms(self->session);
     self->session = NULL;
     self->forgiven_ms = 0;
     event_active(self->advance, 0, 0);
@@ -367,22 +379,19 @@ static int compare_plan_order(const void *a, const void *b)
 }
 
 /* Collects the next module and all others of its suite and bond in the range from `first` to
- * `next`, in the order of the plan, and returns the suite. Repeats and first runs do not mix, nor
- * do repeats with and without the run in order. That run serves all bonds at once. */
+ * `next`, in the order of the plan, and returns the suite. Repeats and first runs do not mix. */
 static enum suite gather_suite(struct slot_run *self, const struct doc *doc)
 {
     const struct doc_grading *grading = doc->req->grading;
     enum suite suite_id = suite_classify(grading, get_module_path(doc, self->modules[self->next]));
     uint32_t p = self->project->p, bond = find_bond(doc, p, self->modules[self->next]->work.m);
     self->is_quiet = self->modules[self->next]->is_repeat;
-    bool is_in_order = self->modules[self->next]->work.order == WORK_FROM_START;
     self->first = self->current = self->next;
     for (size_t i = self->first; i < self->count; i++) {
         struct attempt *attempt = self->modules[i];
         if (!attempt || attempt->is_repeat != self->is_quiet ||
-            (self->is_quiet && (attempt->work.order == WORK_FROM_START) != is_in_order) ||
             suite_classify(grading, get_module_path(doc, attempt)) != suite_id ||
-            (!is_in_order && find_bond(doc, p, attempt->work.m) != bond))
+            find_bond(doc, p, attempt->work.m) != bond)
             continue;
         self->modules[i] = self->modules[self->next];
         self->modules[self->next++] = attempt;
@@ -393,99 +402,70 @@ static enum suite gather_suite(struct slot_run *self, const struct doc *doc)
     return suite_id;
 }
 
-/* Sets the items of `is_gathered` for the bonds of the gathered modules. Returns whether there is
- * any. */
-static bool mark_bonds(const struct slot_run *self, const struct doc *doc,
-                       bool is_gathered[DOC_BONDS])
+/* Sets the fields of `spec` that decide on repeats, and on the session's length. */
+static void set_policy(const struct slot_run *self, const struct doc_req *req,
+                       struct session_spec *spec)
 {
-    bool has_bond = false;
-    for (size_t i = self->first; i < self->next; i++) {
-        uint32_t bond = find_bond(doc, self->project->p, self->modules[i]->work.m);
-        is_gathered[bond] = bond > 0;
-        has_bond |= bond > 0;
-    }
-    return has_bond;
-}
-
-/* Returns why a deferred module of a long suite runs again, or 0 for other work. Load and loss are
- * recorded when they happen. If neither is recorded, the module failed among others. */
-static uint32_t find_repeat_causes(const struct work *work)
-{
-    if (work->order != WORK_ALONE)
-        return 0;
-    uint32_t known = work->repeats.kinds & (REPEAT_LOAD | REPEAT_LOST);
-    return known ? known : REPEAT_ALONE;
-}
-
-/* Sets the fields of `spec` that decide on repeats. The shortcuts apply only without an
- * instructor's tests. */
-static void set_repeat_policy(const struct slot_run *self, const struct doc_req *req,
-                              struct session_spec *spec)
-{
-    bool is_ungraded = !doc_has_given_tests(req);
-    spec->order = next_run_order(self->modules[self->first]->work.order, is_ungraded);
+    spec->has_given_tests = doc_has_given_tests(req);
     spec->is_independent = project_is_independent(self->project);
     spec->counts_disturbed = self->project->owner->config.counts_disturbed;
-    spec->outlasts_failures = is_ungraded && !doc_options_may_stop(&req->options);
-    spec->may_skip_order = is_ungraded;
-    spec->counts_wall_start = is_ungraded;
-    spec->unknown_ms = is_ungraded && req->project_count == 1 ? LONE_UNKNOWN_MS : 0;
+    spec->outlasts_failures = !spec->has_given_tests && !doc_options_may_stop(&req->options);
+    spec->whole_ms = find_whole_ms(self);
+    for (size_t i = self->first; i < self->next; i++)
+        spec->is_from_start |= (self->modules[i]->work.repeats.kinds & REPEAT_FROM_START) != 0;
 }
 
-static struct neighbours *choose_neighbours(struct project *project, const struct doc_req *req)
+/* Whether the module reached its time limit before any test began. */
+static bool has_hung_in_import(const struct doc_rec *rec)
 {
-    if (!req->options.is_mirror)
+    return rec && rec->outcome == OUTCOME_TIMEOUT && rec->length.own_ms <= 1 &&
+           rec->tally.errors == 1 && rec->tally.passed + rec->tally.failed == 0;
+}
+
+static struct neighbours *choose_neighbours(struct project *project, const struct doc *doc)
+{
+    const struct doc_req *req = doc->req;
+    const struct doc_plan *plan = doc_plan(doc, project->p);
+    if (doc_has_given_tests(req))
         return NULL;
+    for (uint32_t m = 0; m < plan->module_count; m++) /* perhaps on another node */
+        if (has_hung_in_import(doc_result(doc, project->p, m)))
+            neighbours_add_fatal(&project->neighbours, plan->modules[m].path);
     project->neighbours.are_unwanted = project_is_independent(project);
-    project->neighbours.is_unordered = unordered_is_asked(&req->options);
     return &project->neighbours;
 }
 
 static void run_suite(struct slot_run *self, const struct doc *doc)
 {
-    static const struct session_callbacks callbacks = {on_turn,         on_ran,       on_waits,
-                                                       on_progress,     on_over,      on_left,
-                                                       on_session_done, on_timed_out, has_slot};
+    static const struct session_callbacks callbacks = {
+        on_turn, on_waits, on_progress, on_over, on_left, on_session_done, on_timed_out, has_slot};
     struct executor *executor = self->project->owner;
     enum suite suite_id = gather_suite(self, doc);
     uint32_t p = self->project->p;
     const struct doc_plan *plan = doc_plan(doc, p);
     owned_mem const char **suite = mem_new_array(plan->module_count, sizeof(char *));
-    owned_mem uint32_t *known_ms = mem_new_array(plan->module_count, sizeof *known_ms);
-    owned_mem struct run_length *lengths = mem_new_array(plan->module_count, sizeof *lengths);
     owned_mem struct slices *slices = mem_new_array(plan->module_count, sizeof *slices);
     owned_mem size_t *modules = mem_new_array(self->next - self->first, sizeof *modules);
     struct job_spec job = make_job_spec(self, doc, suite_id != SUITE_OWN);
     job.is_quiet = self->is_quiet;
-    job.neighbours = choose_neighbours(self->project, doc->req);
+    job.neighbours = choose_neighbours(self->project, doc);
     job.early = early_failures_hook(self->project, doc);
     struct suite_rules rules;
     job.given = suite_rules_init(&rules, doc->req->grading, suite_id);
-    bool is_gathered[DOC_BONDS] = {0};
-    owned_mem bool *bond =
-        mark_bonds(self, doc, is_gathered) ? mem_new_array(plan->module_count, sizeof *bond) : NULL;
+    uint32_t bond_id = find_bond(doc, p, self->modules[self->first]->work.m);
+    owned_mem bool *bond = bond_id ? mem_new_array(plan->module_count, sizeof *bond) : NULL;
     self->is_whole = rules.given.is_whole || bond;
     job.asked.is_undivided |= self->is_whole;
-    owned_mem uint32_t *causes = mem_new_array(self->next - self->first, sizeof *causes);
     owned_mem bool *may_pass_on = mem_new_array(self->next - self->first, sizeof *may_pass_on);
-    owned_mem uint32_t *alike = mem_new_array(self->next - self->first, sizeof *alike);
-    for (size_t i = self->first; i < self->next; i++) {
-        const struct work *work = &self->modules[i]->work;
-        causes[i - self->first] = find_repeat_causes(work);
-        may_pass_on[i - self->first] = work->turn == WORK_FIRST;
-        alike[i - self->first] = work->order == WORK_LONG ? work->repeats.alike : 0;
-    }
+    for (size_t i = self->first; i < self->next; i++)
+        may_pass_on[i - self->first] = self->modules[i]->work.turn == WORK_FIRST;
     struct session_spec spec = {.job = &job,
                                 .suite = suite,
-                                .known_ms = known_ms,
                                 .bond = bond,
-                                .lengths = doc_has_given_tests(doc->req) ? NULL : lengths,
                                 .slices = slices,
                                 .modules = modules,
-                                .repeat_causes = causes,
-                                .may_pass_on = may_pass_on,
-                                .alike = alike};
-    set_repeat_policy(self, doc->req, &spec);
+                                .may_pass_on = may_pass_on};
+    set_policy(self, doc->req, &spec);
     for (uint32_t m = 0; m < plan->module_count; m++) {
         const char *path = plan->modules[m].path;
         size_t at = self->first + spec.module_count;
@@ -493,15 +473,17 @@ static void run_suite(struct slot_run *self, const struct doc *doc)
             continue;
         if (at < self->next && self->modules[at]->work.m == m)
             modules[spec.module_count++] = spec.suite_count;
-        known_ms[spec.suite_count] = divide_known_ms(executor, doc, plan, m);
-        const struct doc_rec *rec = spec.lengths ? doc_result(doc, p, m) : NULL;
-        if (rec)
-            lengths[spec.suite_count] = rec->length;
         if (bond)
-            bond[spec.suite_count] = is_gathered[find_bond(doc, p, m)];
+            bond[spec.suite_count] = find_bond(doc, p, m) == bond_id;
         slices[spec.suite_count] = doc_slices(plan, m);
         suite[spec.suite_count++] = doc_strip_second_run(doc->req->grading, path);
     }
+    spec.is_from_start |= spec.whole_ms > 0 && modules[spec.module_count - 1] > 0;
+    self->is_whole |= spec.is_from_start && modules[spec.module_count - 1] >= spec.module_count;
+    if (!self->is_quiet && !spec.is_from_start && !plan->is_undivided &&
+        spec.module_count < spec.suite_count)
+        for (size_t i = self->first; i < self->next; i++)
+            self->modules[i]->is_divided = self->project->is_divided = true;
     self->session =
         session_start(executor->config.base, executor->config.engine, &spec, &callbacks, self);
     suite_rules_fini(&rules);
@@ -522,6 +504,7 @@ static void slot_run_free(struct slot_run *self)
 {
     event_free(self->advance);
     event_free(self->timer);
+    event_free(self->watch);
     free(self->modules);
     free(self);
 }
@@ -567,10 +550,14 @@ static struct slot_run *slot_run_new(struct project *project, const struct attem
                               .project = project,
                               .slot = attempt->slot,
                               .plan = attempt->plan,
+                              .divide_ms = attempt->work.divide_ms,
                               .dated_ms = clock_wall_ms(),
                               .extended_ms = clock_mono_ms()};
     self->timer = event_new(executor->config.base, -1, EV_PERSIST, on_timer, self);
     event_add(self->timer, &(struct timeval){.tv_sec = EXTEND_MS / 1000});
+    self->watch = evtimer_new(executor->config.base, on_watch, self);
+    if (self->divide_ms > 0)
+        event_active(self->watch, 0, 0);
     self->advance = event_new(executor->config.base, -1, 0, on_advance, self);
     event_active(self->advance, 0, 0);
     executor->slot_runs = self;

@@ -159,9 +159,14 @@ static void on_begun(void *arg, const struct work *work)
     host_feed_later(arg, (struct mesh_event){.kind = MESH_BEGUN, .work = *work});
 }
 
-static void on_waits(void *arg, const struct work *work, uint32_t ran_ms)
+static void on_waits(void *arg, const struct work *work)
 {
-    host_feed_later(arg, (struct mesh_event){.kind = MESH_WAITS, .work = *work, .ran_ms = ran_ms});
+    host_feed_later(arg, (struct mesh_event){.kind = MESH_WAITS, .work = *work});
+}
+
+static void on_long(void *arg, const struct work *work)
+{
+    host_feed_later(arg, (struct mesh_event){.kind = MESH_LONG, .work = *work});
 }
 
 static void on_progress(void *arg, const struct work *work, const struct doc_tally *tally)
@@ -220,6 +225,7 @@ static char *name_node(void *arg, uint64_t node)
 static const struct executor_events executor_events = {.wants_slot = on_wants_slot,
                                                        .begun = on_begun,
                                                        .waits = on_waits,
+                                                       .runs_long = on_long,
                                                        .progress = on_progress,
                                                        .extended = on_extended,
                                                        .activity = on_activity,
@@ -634,7 +640,6 @@ void host_live(const struct host *self, uint64_t id, struct host_live *out)
     if (out->preparation.node &&
         swim_member(mesh_members(self->mesh), out->preparation.node, &view))
         out->slow_node = mem_strdup(view.member.name);
-    out->order_check = mesh_order_check(self->mesh, id);
     out->clone_count = mesh_cloning(self->mesh, id, &out->clones);
 }
 

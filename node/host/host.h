@@ -168,7 +168,6 @@ struct host_live {
     struct work_slots slots; /* see mesh_awaited_slots() */
     struct work_preparation preparation;
     char *slow_node; /* the name of `preparation.node`; or NULL */
-    struct order_check order_check;
     uint64_t revision; /* changes with every progress of this one: for ETags */
 };
 void host_live(const struct host *self, uint64_t id, struct host_live *out);

@@ -19,7 +19,6 @@
 #include "node/mesh/share.h"
 #include "node/mesh/step.h"
 #include "node/mesh/tree.h"
-#include "node/mesh/undecided.h"
 #include "proto/base/mem.h"
 
 static void append_fini(void *object)
@@ -91,7 +90,6 @@ static void drop_evaluation(struct mesh *self, uint64_t eval)
 {
     step_agent(self, (struct agent_event){.kind = AGENT_DROP, .eval = eval});
     failure_forget(self, eval);
-    undecided_forget(self, eval);
     share_forget(self, eval);
     tree_forget(self, eval);
     step_effect(self, MESH_DROP)->eval = eval;

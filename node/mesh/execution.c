@@ -18,7 +18,6 @@
 #include "node/mesh/share.h"
 #include "node/mesh/step.h"
 #include "node/mesh/tree.h"
-#include "node/mesh/undecided.h"
 #include "proto/base/mem.h"
 
 /* Bytes of an encoded plan. The message in reject_large_plan() repeats this number. */
@@ -242,13 +241,6 @@ void execution_ended(struct mesh *self, const struct work_ending *ending, const 
         return;
     if (!is_preparation)
         progress_forget(self, work->eval, work->p, work->m);
-    if (ending->end == WORK_DEFERRED) {
-        if (delta)
-            undecided_keep(self, work, delta);
-        progress_report_run(self, work, ending->took_ms);
-        ending_notify_agent(self, ending);
-        return;
-    }
     if (is_preparation &&
         tree_is_old(self, work, delta && delta->plan_count == 1 ? &delta->plans[0] : NULL)) {
         self->counters.other_trees++;

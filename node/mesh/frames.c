@@ -14,7 +14,6 @@
 #include "node/mesh/running.h"
 #include "node/mesh/step.h"
 #include "node/mesh/submit.h"
-#include "node/mesh/undecided.h"
 #include "node/mesh/view.h"
 #include "proto/base/mem.h"
 
@@ -223,9 +222,6 @@ static void take_work(struct mesh *self, uint64_t peer, const struct wire_msg *m
         if (msg->kind == WIRE_CLAIM)
             msg = without_unplanned(self, msg);
         step_queue(self, (struct queue_event){.kind = QUEUE_MESSAGE, .peer = peer, .msg = msg});
-        break;
-    case WIRE_STANDS:
-        undecided_on_stands(self, peer, &msg->stands);
         break;
     case WIRE_REFUSE:
         leader_on_refuse(self, peer, msg);

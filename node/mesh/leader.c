@@ -126,11 +126,9 @@ void leader_on_progress(struct mesh *self, uint64_t peer, const struct wire_prog
                                               .extra_ms = progress->extra_ms});
         return;
     }
-    if (progress->ran_ms > 0) {
-        step_queue(self, (struct queue_event){.kind = QUEUE_RAN,
-                                              .peer = peer,
-                                              .work = progress->work,
-                                              .took_ms = progress->ran_ms});
+    if (progress->is_long) {
+        step_queue(self,
+                   (struct queue_event){.kind = QUEUE_LONG, .peer = peer, .work = progress->work});
         return;
     }
     if (progress->start_ms > 0) {

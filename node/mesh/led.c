@@ -15,7 +15,6 @@
 #include "node/score/parts.h"
 #include "proto/base/byid.h"
 #include "proto/base/mem.h"
-#include "proto/base/u64.h"
 
 #define WEIGHT_OF_PRIORITY_0 101
 #define TIMEOUT_MS           300000
@@ -31,18 +30,49 @@ static struct lineage_memory recall(const struct mesh *self, const struct doc *d
                                : (struct lineage_memory){0};
 }
 
+/* The times of the modules include their start-up, so they can only refute the suite's time, which
+ * may be of another project of the same name, or of files that are gone. */
+static bool is_remembered_as_long(const struct mesh *self, const struct doc *doc,
+                                  const struct doc_plan *plan)
+{
+    uint64_t sum_ms = 0;
+    if (doc_is_marked(doc->req, plan->p) || recall(self, doc, plan->p).tests_ms < REPEATS_WHOLE_MS)
+        return false;
+    for (uint32_t m = 0; m < plan->module_count && sum_ms < REPEATS_WHOLE_MS; m++) {
+        bool is_measured;
+        uint32_t ms =
+            self->config.estimate(self->config.estimate_arg, doc, plan->p, m, &is_measured);
+        sum_ms += is_measured ? ms : 0;
+    }
+    return sum_ms >= REPEATS_WHOLE_MS;
+}
+
+/* Returns `work.divide_ms` for the modules that have no result yet. The other results tell a new
+ * leader whether the suite has been divided. */
+static uint32_t find_divide_ms(const struct mesh *self, const struct doc *doc,
+                               const struct doc_plan *plan)
+{
+    if (doc->req->search || doc->req->options.together.count > 0 || plan->is_divided ||
+        is_remembered_as_long(self, doc, plan))
+        return 0;
+    uint32_t limit_ms =
+        doc_is_marked(doc->req, plan->p) ? REPEATS_WHOLE_MARKED_MS : REPEATS_WHOLE_MS;
+    uint64_t ran_ms = 0;
+    for (uint32_t m = 0; m < plan->module_count; m++) {
+        const struct doc_rec *rec = doc_result(doc, plan->p, m);
+        if (rec)
+            ran_ms += rec->real ? rec->length.own_ms : limit_ms;
+    }
+    return ran_ms < limit_ms ? limit_ms : 0;
+}
+
 static void feed_modules(struct mesh *self, const struct doc *doc, const struct doc_plan *plan)
 {
     struct queue_module *modules = step_scratch(self, (plan->module_count + 1) * sizeof *modules);
     size_t count = 0;
-    uint64_t took_ms = 0, startup_ms = 0;
     for (uint32_t m = 0; m < plan->module_count; m++) {
-        const struct doc_rec *rec = doc_result(doc, plan->p, m);
-        if (rec) {
-            took_ms += rec->length.own_ms ? rec->length.own_ms : rec->ms;
-            startup_ms = u64_max(startup_ms, rec->length.startup_ms);
+        if (doc_result(doc, plan->p, m))
             continue;
-        }
         struct queue_module *module = &modules[count++];
         module->m = m;
         module->is_wanted = start_first_has_module(doc->req, plan->modules[m].path);
@@ -55,17 +85,17 @@ static void feed_modules(struct mesh *self, const struct doc *doc, const struct 
     /* If the instructor's tests run as a whole, the project is not divided: each slot that got one
      * module would run them all. */
     bool has_runs = doc->req->grading && doc->req->grading->runs;
-    step_queue(self, (struct queue_event){
-                         .kind = QUEUE_ADD_MODULES,
-                         .eval = doc->id,
-                         .p = plan->p,
-                         .modules = modules,
-                         .module_count = count,
-                         .is_undivided = plan->is_undivided || has_runs,
-                         .is_timed = mesh_is_timed(doc),
-                         .may_stop = doc_options_may_stop(&doc->req->options),
-                         .length = {(uint32_t)u64_min(took_ms, UINT32_MAX), (uint32_t)startup_ms},
-                         .start_ms = recall(self, doc, plan->p).start_ms});
+    bool is_undivided = plan->is_undivided || has_runs;
+    step_queue(self,
+               (struct queue_event){.kind = QUEUE_ADD_MODULES,
+                                    .eval = doc->id,
+                                    .p = plan->p,
+                                    .modules = modules,
+                                    .module_count = count,
+                                    .is_undivided = is_undivided,
+                                    .divide_ms = is_undivided ? 0 : find_divide_ms(self, doc, plan),
+                                    .may_stop = doc_options_may_stop(&doc->req->options),
+                                    .start_ms = recall(self, doc, plan->p).start_ms});
 }
 
 static uint64_t choose_preferred_node(const struct mesh *self, const struct doc *doc, uint32_t p,
@@ -266,7 +296,6 @@ void led_feed_changes(struct mesh *self, const struct delta *delta, unsigned cha
                                               .p = rec->p,
                                               .m = rec->m,
                                               .took_ms = rec->real ? rec->ms : 0,
-                                              .length = rec->length,
                                               .is_typical = lineage_is_typical(rec)});
     }
     search_close(self, doc, led->ballot);

@@ -23,7 +23,6 @@
 #include "node/mesh/submission.h"
 #include "node/mesh/submit.h"
 #include "node/mesh/tree.h"
-#include "node/mesh/undecided.h"
 #include "node/mesh/view.h"
 #include "node/mesh/execution.h"
 #include "proto/base/mem.h"
@@ -144,7 +143,6 @@ void mesh_free(struct mesh *self)
     frames_free(self);
     progress_free(self);
     failure_forget(self, 0);
-    undecided_forget(self, 0);
     view_forget(self, 0);
     tree_forget(self, 0);
     clone_free(self);
@@ -316,7 +314,9 @@ static void take(struct mesh *self, const struct mesh_event *event)
         break;
     case MESH_WAITS:
         step_agent(self, (struct agent_event){.kind = AGENT_WAITS, .work = event->work});
-        progress_report_run(self, &event->work, event->ran_ms);
+        break;
+    case MESH_LONG:
+        progress_report_long(self, &event->work);
         break;
     case MESH_FREED:
         step_agent(self, (struct agent_event){.kind = AGENT_FREED, .work = event->work});

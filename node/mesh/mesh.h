@@ -121,13 +121,14 @@ enum mesh_event_kind {
     MESH_WANTS_SLOT, /* work: a chore that can go on when it gets a slot; or a module whose
                         session yields its slot */
     MESH_BEGUN,      /* work: the tests of a module have begun to run */
-    MESH_WAITS,      /* work, ran_ms: they have run, and wait for another run (MESH_BEGUN) or for
-                        the end of their process */
+    MESH_WAITS,      /* work: they have run, and wait for another run (MESH_BEGUN) or for the end of
+                        their process */
+    MESH_LONG,       /* work: the tests of its session have run for `work.divide_ms`; repeated while
+                        the session lasts, since the leader may change */
     MESH_FREED,      /* work: its slot is free, its end will come */
     MESH_ENDED,      /* ending, delta: the record of a module or the plan of a chore, to be
                         appended; NULL if there is none to keep. With WORK_UNPREPARED and blame
-                        cluster: the plan that tells why, if no node does better. With
-                        WORK_DEFERRED: the record that counts if the suite is long */
+                        cluster: the plan that tells why, if no node does better */
     MESH_PROGRESS,   /* work, tally */
     MESH_EXTENDED,   /* work, extra_ms: in total, by which a module may outlast its deadline */
     MESH_STARTS,     /* work, start_ms: what the start of a module's session has cost so far */
@@ -194,7 +195,6 @@ struct mesh_event {
     struct doc_tally tally;
     uint32_t extra_ms;
     uint32_t start_ms;
-    uint32_t ran_ms;
     struct work_activity activity;
     struct mesh_clone clone;
     unsigned slots, capacity;
@@ -366,9 +366,6 @@ enum work_step mesh_preparation_step(const struct mesh *self, uint64_t eval);
 /* Counts its projects in each step, and has a slow step of a lone project or a slow import of any;
  * known as mesh_running() is. */
 struct work_preparation mesh_preparation(const struct mesh *self, uint64_t eval);
-
-/* Returns the pending run in order of a lone project, as its leader knows it. */
-struct order_check mesh_order_check(const struct mesh *self, uint64_t eval);
 
 /* The mesh's slots while the step is WORK_AWAITING_SLOT; zeros if no slot is awaited. */
 struct work_slots mesh_awaited_slots(const struct mesh *self, uint64_t eval);

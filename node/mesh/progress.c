@@ -103,12 +103,11 @@ void progress_report_startup(struct mesh *self, const struct work *work, uint32_
     step_send(self, work->ballot.owner, &msg);
 }
 
-void progress_report_run(struct mesh *self, const struct work *work, uint32_t ran_ms)
+void progress_report_long(struct mesh *self, const struct work *work)
 {
-    const struct doc *doc = mesh_doc(self, work->eval);
-    struct wire_msg msg = {.kind = WIRE_PROGRESS, .progress = {.work = *work, .ran_ms = ran_ms}};
+    struct wire_msg msg = {.kind = WIRE_PROGRESS, .progress = {.work = *work, .is_long = true}};
     struct ballot ballot = agent_ballot(self->agent, work->eval); /* the leader may have changed */
-    if (ran_ms > 0 && ballot.epoch > 0 && doc && doc->req && mesh_is_timed(doc))
+    if (ballot.epoch > 0)
         step_send(self, ballot.owner, &msg);
 }
 

@@ -26,9 +26,8 @@ void progress_extend(struct mesh *self, const struct work *work, uint32_t extra_
 /* Informs the leader that the pytest session of a local module took `start_ms` to start. */
 void progress_report_startup(struct mesh *self, const struct work *work, uint32_t start_ms);
 
-/* Informs the leader that a run of a local module has ended after `ran_ms`, although its result is
- * not sent yet. Does nothing unless mesh_is_timed(), or if `ran_ms` is 0. */
-void progress_report_run(struct mesh *self, const struct work *work, uint32_t ran_ms);
+/* Informs the leader that the tests of a local module's session have run for `work->divide_ms`. */
+void progress_report_long(struct mesh *self, const struct work *work);
 
 /* Informs the leader what a local preparation or session is doing. */
 void progress_report_activity(struct mesh *self, const struct work *work,

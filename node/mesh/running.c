@@ -167,25 +167,6 @@ void running_review_waits(struct mesh *self)
     }
 }
 
-struct order_check mesh_order_check(const struct mesh *self, uint64_t eval)
-{
-    if (!led_find(self, eval)) {
-        const struct view *view = view_find(self, eval);
-        return view ? view->order_check : (struct order_check){0};
-    }
-    const struct doc *doc = mesh_doc(self, eval);
-    const struct doc_plan *plan =
-        doc && doc->req && doc->req->project_count == 1 ? doc_plan(doc, 0) : NULL;
-    if (!plan)
-        return (struct order_check){0};
-    struct order_check check = queue_order_check(self->queue, eval, 0);
-    for (uint32_t m = 0; check.failed > 0 && m < plan->module_count; m++) {
-        const struct doc_rec *rec = doc_result(doc, 0, m);
-        check.failed += rec ? rec->tally.failed + rec->tally.errors : 0;
-    }
-    return check;
-}
-
 struct periods mesh_periods(const struct mesh *self, uint64_t eval)
 {
     const struct view *view = led_find(self, eval) ? NULL : view_find(self, eval);
@@ -240,7 +221,6 @@ void running_send(struct mesh *self, uint64_t peer, uint64_t eval)
                                     .fence = led->ballot,
                                     .preparing = mesh_is_preparing(self, eval),
                                     .step = (uint8_t)mesh_preparation_step(self, eval),
-                                    .order_check = mesh_order_check(self, eval),
                                     .slots = mesh_awaited_slots(self, eval),
                                     .preparation = mesh_preparation(self, eval),
                                     .attempts = attempts,

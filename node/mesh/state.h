@@ -17,7 +17,6 @@
  *   minority                      holds back faults of the mesh in a partition
  *   execution, assigned           drive the agent
  *   excerpt                       sends a worker its part of a document
- *   undecided                     keeps a failure that a run in order may replace
  *   results, share, ending        bring each result to two nodes
  *   joining                       decides whether this node has caught up
  *   absent, member_list           remember the full nodes that are not running
@@ -84,7 +83,6 @@ struct mesh {
     size_t deferred_count;
     struct progress *progress;
     struct failure *failures;
-    struct undecided *undecided;
     /* Results that wait for a second copy, hashed by project and module. */
     struct share *shares[MESH_SHARE_BUCKETS];
     struct clone *clones;
@@ -169,13 +167,6 @@ static inline bool mesh_is_git(const struct doc *doc)
 }
 
 static inline bool mesh_is_over(const struct doc *doc) { return doc->cancel || doc_is_final(doc); }
-
-/* Returns whether the measured duration of a suite decides if it runs again in order after a
- * failure. That holds neither for an instructor's tests nor for a stress test. */
-static inline bool mesh_is_timed(const struct doc *doc)
-{
-    return !doc_has_given_tests(doc->req) && !doc->req->search;
-}
 
 /* Returns whether a student handed the evaluation in through a personal link. For downloads and
  * retries, the submitter (`who`) is the assignment itself. */

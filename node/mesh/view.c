@@ -100,7 +100,6 @@ static bool is_same_view(const struct view *a, const struct view *b)
 {
     if (a->count != b->count || !are_same_clones(a, b) || a->is_preparing != b->is_preparing ||
         a->step != b->step || memcmp(&a->slots, &b->slots, sizeof a->slots) != 0 ||
-        a->order_check.ms != b->order_check.ms || a->order_check.failed != b->order_check.failed ||
         !is_same_preparation(&a->preparation, &b->preparation) ||
         ballot_compare(a->ballot, b->ballot) != 0)
         return false;
@@ -135,7 +134,6 @@ void view_on_live(struct mesh *self, uint64_t peer, const struct wire_live *live
                           .ballot = live->fence,
                           .received_ms = self->now_ms,
                           .is_preparing = live->preparing,
-                          .order_check = live->order_check,
                           .slots = live->slots,
                           .preparation = live->preparation,
                           .step = live->step < WORK_STEPS ? live->step : WORK_NO_STEP,

@@ -10,7 +10,6 @@ struct view {
     uint64_t eval;
     struct ballot ballot;
     uint64_t received_ms;
-    struct order_check order_check;
     struct work_slots slots;
     struct work_preparation preparation;
     bool is_preparing;

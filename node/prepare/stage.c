@@ -195,8 +195,11 @@ static struct job_environment describe_environment(const struct prepare_work *wo
 {
     const struct doc_options *options = &work->req->options;
     struct job_environment environment = stage_environment(env, binds);
-    environment.is_lean = !work->has_given_tests &&
-                          (options->is_mirror || recipe_is_as_pytest(&work->self.recipe, options));
+    const struct recipe *recipe = &work->self.recipe;
+    /* In mirror mode, the job itself imports the modules that the caller had loaded. */
+    environment.is_lean =
+        !work->has_given_tests && (!recipe->settings[SETTING_INDEPENDENT].number ||
+                                   options->is_mirror || recipe_is_as_pytest(recipe, options));
     return environment;
 }
 

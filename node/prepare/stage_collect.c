@@ -67,21 +67,14 @@ static char *modules_path(struct prepare_work *work)
     return mem_printf("%s/collected-%.32s", work->unit, hash_hex(&key, hex));
 }
 
-/* pytest refuses two modules of one name only if one process imports both, so a divided suite could
- * pass where pytest fails. `clash` is the harness's sentence about them, or NULL. */
+/* pytest refuses two modules of one name only if one process imports both, which those of an
+ * independent suite may not. `clash` is the harness's sentence about them, or NULL. */
 static void take_name_clash(struct prepare_work *work, const char *clash)
 {
-    if (!clash || work->has_given_tests)
+    if (!clash || work->has_given_tests || !work->self.recipe.settings[SETTING_INDEPENDENT].number)
         return;
-    if (work->req->options.has_strict_verdicts) {
-        work->self.is_undivided = true;
-        stage_note(work, mem_printf("the suite runs in one process, because %s", clash));
-    } else {
-        stage_note_as(work, MESSAGE_SAME_MODULE_NAME,
-                      mem_printf("%s, so plain pytest cannot import both; rename one, or use "
-                                 "--import-mode=importlib",
-                                 clash));
-    }
+    work->self.is_undivided = true;
+    stage_note(work, mem_printf("the suite runs in one process, because %s", clash));
 }
 
 static bool read_modules(struct prepare_work *work)
@@ -183,31 +176,11 @@ static void note_unrun(struct prepare_work *work)
                               buf_str(&names)));
 }
 
-/* A warning filter that one module sets on import lasts while pytest collects the others. A part of
- * the suite would lack it, and pass where pytest fails. */
-static void keep_with_filter(struct prepare_work *work)
-{
-    struct prepared *self = &work->self;
-    const char *path = self->describe.error_filter;
-    bool has_followers = false;
-    for (size_t i = 0; path && i + 1 < self->module_count; i++)
-        has_followers |= strcmp(self->modules[i].path, path) == 0;
-    struct setting_value dist = self->recipe.settings[SETTING_DIST];
-    if (!has_followers || dist.number == DIST_LOAD ||
-        (dist.number == DIST_LOADFILE && dist.origin == FROM_REQUEST))
-        return;
-    self->is_undivided = true;
-    stage_note(work, mem_printf("the suite runs in one process, because importing %s turns "
-                                "warnings into errors for the modules after it",
-                                path));
-}
-
 /* Whoever has no module learns what would have been one. */
 static void finish_discovery(struct prepare_work *work)
 {
     struct describe *describe = &work->self.describe;
     weigh_lone_module(work);
-    keep_with_filter(work);
     if (work->self.module_count == 0 && describe->near)
         stage_note_as(work, MESSAGE_NO_TESTS, steal_ptr(&describe->near));
     else if (!work->self.recipe.pytest.is_command)

@@ -16,7 +16,6 @@
 #include "node/score/as_of.h"
 #include "node/score/attention.h"
 #include "node/score/caveats.h"
-#include "node/score/repeat_cost.h"
 #include "node/score/skips.h"
 #include "node/score/suite_verdict.h"
 #include "proto/base/clock.h"
@@ -29,8 +28,6 @@
 
 #include <inttypes.h>
 #include <string.h>
-
-#define NOTABLE_CHECK_MS 3000
 
 static void put_percentages(struct json_out *out, const struct summary_marks *marks)
 {
@@ -556,25 +553,6 @@ void document_put_links(struct json_out *out, uint64_t id)
     json_out_close_object(out);
 }
 
-static void put_order_check(struct json_out *out, const struct doc_req *req,
-                            struct order_check check)
-{
-    if (check.ms < NOTABLE_CHECK_MS)
-        return;
-    unsigned seconds = (check.ms + 500) / 1000;
-    owned_mem char *count =
-        check.failed ? mem_printf("%u", check.failed) : mem_strdup("Tests have");
-    owned_mem char *message =
-        mem_printf("%s failed so far. The mesh now checks whether the order of the modules "
-                   "matters, which takes about %u s; %s skips that.",
-                   count, seconds, repeat_cost_remedy(req));
-    json_out_key_object(out, "order_check");
-    put_count(out, "failed", check.failed);
-    json_out_key_uint(out, "seconds", seconds);
-    json_out_key_str(out, "message", message);
-    json_out_close_object(out);
-}
-
 /* Writes the fields that students do not see, each only where it applies. */
 static void put_overview(struct json_out *out, const struct view *view,
                          const struct host_live *live)
@@ -586,7 +564,6 @@ static void put_overview(struct json_out *out, const struct view *view,
     put_lost_work(out, &view->summary);
     if (!seal) {
         steps_put(out, &view->summary, live);
-        put_order_check(out, view->doc->req, live->order_check);
     } else if (doc_is_final(view->doc) && seal->taken_from && seal->taken_by) {
         json_out_key_object(out, "takeover");
         put_leader(out, "from", seal->taken_from);

@@ -1,7 +1,6 @@
 #include "node/report/project_notes.h"
 
 #include "node/score/as_of.h"
-#include "node/score/repeat_cost.h"
 #include "node/score/unchecked.h"
 #include "proto/base/mem.h"
 #include "proto/base/message.h"
@@ -102,6 +101,19 @@ static void put_unchecked(struct notes *self, const struct summary *summary,
     opt_list_fini(&warnings);
 }
 
+static bool was_divided(const struct summary *summary, const struct summary_project *project)
+{
+    for (size_t m = 0; m < project->module_count; m++) {
+        size_t count;
+        const struct doc_rec *const *recs =
+            summary_records(&summary->modules[project->first_module + m], &count);
+        while (count > 0)
+            if (recs[--count]->is_divided)
+                return true;
+    }
+    return false;
+}
+
 static void put_order_note(struct notes *self, uint64_t count, const char *how)
 {
     if (count > 0)
@@ -129,14 +141,11 @@ void project_notes_put(const struct view *view, const struct summary_project *pr
     put_module_notes(&self, summary, project);
     if (project->repeated)
         put_owned(&self, MESSAGE_NONE, mem_printf("tests ran again because %s", project->repeated));
-    uint64_t repeats_ms = repeat_cost_ms(summary, project);
-    if (repeats_ms > 0)
-        put_owned(
-            &self, MESSAGE_COSTLY_REPEATS,
-            mem_printf(
-                "repeats changed no outcome; if each module can run by itself and harms no other, "
-                "%s avoids them, and saves about %" PRIu64 " s",
-                repeat_cost_remedy(view->doc->req), repeats_ms / 1000));
+    if (!view->is_student && project->tally.failed + project->tally.errors > 0 &&
+        was_divided(summary, project))
+        put_note(&self, MESSAGE_DIVIDED,
+                 "the suite was divided among processes; if a test needs the tests before it, "
+                 "use --dist no");
     if (project->elsewhere > 0)
         put_owned(&self, MESSAGE_LEFT_TO_CALLER,
                   mem_printf("tests left to the caller's machine: %" PRIu64, project->elsewhere));

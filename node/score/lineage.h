@@ -11,6 +11,7 @@ struct lineage_memory {
     bool is_known;     /* the mesh has run it */
     uint32_t start_ms; /* the start-up time of a session on this node */
     uint32_t slots;    /* placement_count_slots() of whole runs with the same lineage_selection() */
+    uint32_t tests_ms; /* the sum of `run_length.own_ms` of such runs, up to 2 * REPEATS_WHOLE_MS */
 };
 
 /* Returns an owned name that all versions of a project share: its repository without the commit,

@@ -121,6 +121,7 @@ static void draft_init(struct draft *self, const struct submit *submit,
                          .search = input->kind == SUBMIT_SEARCH ? &input->search.search : NULL,
                          .grading = submit->grading.is_stated ? &self->grading : NULL,
                          .hand_in.assignment = input->assignment,
+                         .is_class = input->options.layout == INTAKE_LAYOUT_CLASS,
                          .projects = self->projects,
                          .project_count = result->project_count + submit->controls.project_count};
     self->req.ignored = self->ignored =

@@ -104,7 +104,6 @@ enum wire_kind {
     WIRE_KEEP = 96,
     WIRE_KEPT = 97,
     WIRE_SCARCE = 98,
-    WIRE_STANDS = 99,
     WIRE_FLUSH = 100,
     WIRE_FLUSHED = 101,
     WIRE_ABSENT = 102,
@@ -142,13 +141,12 @@ struct wire_job_ref { /* one attempt to be started */
     uint16_t n;
     uint16_t session; /* those with the same number share a slot, one after the other; 0: alone */
     uint8_t turn;     /* enum work_turn */
-    uint8_t order;    /* enum work_order */
     bool follows_loss; /* as in struct work */
     uint8_t shortfall; /* likewise */
     uint8_t repeats;   /* `work.repeats.kinds` */
     uint32_t failures; /* `work.repeats.failures` */
-    uint32_t alike;    /* `work.repeats.alike` */
-    uint64_t lost_on;  /* as in struct work */
+    uint32_t divide_ms; /* as in struct work */
+    uint64_t lost_on;  /* likewise */
 };
 
 struct wire_running { /* one attempt that a node has */
@@ -342,18 +340,11 @@ struct wire_cancel {
     size_t work_count;
 };
 
-/* The result of a deferred attempt counts, because the suite is too long to run in order. */
-struct wire_stands {
-    uint64_t eid;
-    struct ballot fence;
-    struct wire_ref work;
-};
-
 struct wire_progress {
     struct work work;
     uint32_t extra_ms; /* by which it may outlast its deadline; if not 0, the counts are not said */
     uint32_t start_ms; /* that the start of its session has cost so far; likewise */
-    uint32_t ran_ms;   /* of a run that has ended and whose result is not sent yet; likewise */
+    bool is_long;      /* the tests of its session have run for `work.divide_ms`; likewise */
     struct work_activity activity; /* of a chore, or an import; then the counts are not said */
     bool has_slot;     /* a chore has got its slot; then `activity` is not said */
     uint32_t passed;
@@ -376,7 +367,6 @@ struct wire_live {
     struct ballot fence;
     bool preparing; /* somebody gets a project ready */
     uint8_t step;   /* enum work_step or a later one */
-    struct order_check order_check;
     struct work_slots slots; /* with WORK_AWAITING_SLOT */
     struct work_preparation preparation;
     const struct wire_attempt *attempts;
@@ -696,7 +686,6 @@ struct wire_msg {
         struct wire_result_ok result_ok;
         struct wire_beat beat;
         struct wire_cancel cancel;
-        struct wire_stands stands;
         struct wire_progress progress;
         struct wire_read read;
         struct wire_live live;

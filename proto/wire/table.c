@@ -139,12 +139,13 @@ PART_SHAPE(done, wire_done, U32(wire_done, p), U32(wire_done, m), FENCE(wire_don
            U16(wire_done, n));
 PART_SHAPE(job, wire_job_ref, WORK_IDS(wire_job_ref), ID(wire_job_ref, plan),
            U32(wire_job_ref, est_ms), U16(wire_job_ref, session), U8(wire_job_ref, turn),
-           U8(wire_job_ref, order), BOOL(wire_job_ref, follows_loss), ID(wire_job_ref, lost_on),
-           U8(wire_job_ref, repeats), U32(wire_job_ref, failures), U32(wire_job_ref, alike),
+           BOOL(wire_job_ref, follows_loss), ID(wire_job_ref, lost_on),
+           U8(wire_job_ref, repeats), U32(wire_job_ref, failures), U32(wire_job_ref, divide_ms),
            U8(wire_job_ref, shortfall));
 PART_SHAPE(running, wire_running, WORK_EVAL(wire_running, work), U32(wire_running, work.p),
            U32(wire_running, work.m), PART(wire_running, work.ballot, fence),
-           U16(wire_running, work.n), U32(wire_running, elapsed_ms), U8(wire_running, phase));
+           U16(wire_running, work.n), U32(wire_running, elapsed_ms), U8(wire_running, phase),
+           U32(wire_running, work.divide_ms));
 PART_SHAPE(attempt, wire_attempt, WORK_IDS(wire_attempt), ID(wire_attempt, node),
            U32(wire_attempt, elapsed_ms), U32(wire_attempt, passed), U32(wire_attempt, failed),
            U32(wire_attempt, errors), U32(wire_attempt, skipped), U8(wire_attempt, repeats));
@@ -197,18 +198,15 @@ FIELDS(cancel, EVAL(wire_cancel), FENCE(wire_cancel), BOOL(wire_cancel, all),
 FIELDS(progress, WORK(wire_progress, work), U32(wire_progress, passed), U32(wire_progress, failed),
        U32(wire_progress, errors), U32(wire_progress, skipped), U32(wire_progress, extra_ms),
        U32(wire_progress, start_ms), U8(wire_progress, activity.step),
-       BOOL(wire_progress, has_slot), U32(wire_progress, ran_ms),
+       BOOL(wire_progress, has_slot), BOOL(wire_progress, is_long),
        U32(wire_progress, work.repeats.kinds), U32(wire_progress, work.repeats.failures),
-       U32(wire_progress, work.repeats.failed_count), U32(wire_progress, work.repeats.startup_ms),
-       U32(wire_progress, work.repeats.alike), U32(wire_progress, activity.seconds),
+       U32(wire_progress, activity.seconds),
        BOOL(wire_progress, activity.is_import), CHARS(wire_progress, activity.line));
-FIELDS(stands, EVAL(wire_stands), FENCE(wire_stands), PART(wire_stands, work, ref));
 
 FIELDS(read, U32(wire_read, rid), EVAL(wire_read), BYTES(wire_read, sketch, WIRE_SKETCH_MAX));
 FIELDS(live, EVAL(wire_live), FENCE(wire_live), BOOL(wire_live, preparing),
        LIST(wire_live, attempts, attempt_count, WIRE_RUNNING_MAX, attempt),
        LIST(wire_live, clones, clone_count, WIRE_CLONES_MAX, clone), U8(wire_live, step),
-       U32(wire_live, order_check.ms), U32(wire_live, order_check.failed),
        U32(wire_live, slots.busy), U32(wire_live, slots.total),
        U32(wire_live, preparation.counts[WORK_NO_STEP]),
        U32(wire_live, preparation.counts[WORK_CLONING]),
@@ -336,7 +334,6 @@ static const struct shape shapes[] = {
     MESSAGE(KEEP, wire_keep, keep, 3),
     MESSAGE(KEPT, wire_kept, kept, 2),
     MESSAGE(SCARCE, wire_scarce, scarce, 1),
-    MESSAGE(STANDS, wire_stands, stands, 3),
     MESSAGE(FLUSH, wire_flush, flush, 1),
     MESSAGE(FLUSHED, wire_flush, flush, 1),
     MESSAGE(ABSENT, wire_absent, absent, 1),

@@ -38,17 +38,6 @@ enum work_turn {
     WORK_VOLUNTEER, /* a helper that may be of no use: it needs an idle machine, and yields */
 };
 
-/* A module that fails when only a part of its project runs may depend on the modules before it. The
- * leader gathers such modules, so that one ordered run from the project's start serves all of
- * them. */
-enum work_order {
-    WORK_UNORDERED,  /* the session starts the ordered run itself */
-    WORK_MAY_DEFER,  /* the session gives the module back (WORK_DEFERRED) */
-    WORK_FROM_START, /* this attempt is part of the ordered run */
-    WORK_LONG,       /* the suite is too long for an ordered run, or that has changed nothing */
-    WORK_ALONE,      /* likewise, and the module was deferred, but no node has its result */
-};
-
 /* The step of a preparation, as users see it. */
 enum work_step {
     WORK_NO_STEP, /* the project is being read, or waits */
@@ -93,14 +82,16 @@ struct work_slots {
 
 struct work {
     uint64_t eval;
-    uint32_t p;             /* project */
-    uint32_t m;             /* module, or WORK_CHORE */
-    uint16_t n;             /* the number of the attempt, from 1 under each ballot */
-    uint8_t turn;           /* enum work_turn; set only on the node that runs the attempt */
-    uint8_t order;          /* enum work_order; set only on that node, too */
-    uint8_t shortfall;      /* with WORK_SECOND: that of the first node; 0 if this turn is final */
-    bool follows_loss;      /* an earlier attempt began and was lost; set only on that node, too */
-    uint64_t lost_on;       /* with `follows_loss`: that attempt's node */
+    uint32_t p;        /* project */
+    uint32_t m;        /* module, or WORK_CHORE */
+    uint16_t n;        /* the number of the attempt, from 1 under each ballot */
+    uint8_t turn;      /* enum work_turn; set only on the node that runs the attempt */
+    uint8_t shortfall; /* with WORK_SECOND: that of the first node; 0 if this turn is final */
+    bool follows_loss; /* an earlier attempt began and was lost; set only on that node, too */
+    uint64_t lost_on;  /* with `follows_loss`: that attempt's node */
+    /* If not 0, the suite is not divided yet: the session runs it from its first module, and tells
+     * the leader when its tests have run this long. */
+    uint32_t divide_ms;
     struct repeats repeats; /* of the module, in all its attempts */
     struct ballot ballot;
 };
@@ -123,7 +114,6 @@ enum work_end {
                         blame cluster: another node may do better */
     WORK_REFUSED,    /* the node gave it back before it started; never in a RESULT */
     WORK_LEFT,       /* its session ended before it began; never in a RESULT */
-    WORK_DEFERRED,   /* it failed without the modules before it; never in a RESULT */
 };
 
 /* The reasons for which a node gives assigned work back to the leader. */
@@ -134,7 +124,6 @@ enum work_refusal {
     WORK_FENCED,   /* the node knows a higher ballot */
     WORK_UNREADY,  /* the project is not (or no longer) ready there */
     WORK_UNKNOWN,  /* the node does not know the evaluation, or saw its end */
-    WORK_LACKS,    /* after WORK_DEFERRED: the module must run after the modules before it */
 };
 
 /* How an attempt ended. Its result or plan, if any, is passed separately as a delta. */
@@ -142,8 +131,7 @@ struct work_ending {
     struct work work;
     enum work_end end;
     enum blame blame;
-    uint32_t
-        took_ms; /* the duration of a chore, or of a deferred module; 0 if it was not measured */
+    uint32_t took_ms;  /* the duration of a chore; 0 if it was not measured */
     bool is_passed_on; /* with WORK_CANCELLED: another node should repeat it (enum work_turn) */
     uint8_t shortfall; /* of a chore that is passed on */
 };

@@ -12,7 +12,6 @@
      "test_files": [str],           files that have tests by their text, candidates or not
      "simple": bool,                there are some, and pytest would find the same and nothing else
      "python_bytes": int,           of its sources
-     "error_filter": str|null,      a module of tests whose import turns warnings into errors
      "near": str|null,              if no tests are found: why, and files that nearly match
      "requirements": {"source": str, "files": [str], "why": str,
                       "text": str, "constraints": str,   plain lines for an installer, and

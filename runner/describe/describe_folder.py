@@ -30,7 +30,7 @@ from describe_services import Services, find_services
 from describe_settings import Settings, read_settings
 from describe_setup import find_migration, find_setup
 from describe_simple import count_source_bytes, is_simple
-from describe_tests import explain_no_tests, find_candidates, find_error_filter, find_test_files, pytest_settings
+from describe_tests import explain_no_tests, find_candidates, find_test_files, pytest_settings
 from describe_tox import Tox, find_file, find_tox
 from describe_variables import find_variables
 
@@ -172,7 +172,6 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
         files=[] if tox and asked.paths else find_test_files(project, modules),
         is_simple=bool(candidates) and not is_cut and not find_name_clash(project.root, candidates) and
         is_simple(project, settings, run, lists._replace(basic=plain.basic).longest_first()),
-        error_filter=None if asked.given else find_error_filter(project, modules),
         near=explain_no_tests(project, settings, modules))
     follows_wheels = asked.is_as_author and not tox
     source = Source(

@@ -155,7 +155,7 @@ def merge_descriptions(project: Project, inner: Description, outer: Description,
                                is_simple=tests.is_simple and not outside)
         run["tests"] = from_top(run["tests"]) + outside if run.get("tests") else []
     else:
-        tests = outer.tests._replace(is_simple=False, error_filter=tests.error_filter)
+        tests = outer.tests._replace(is_simple=False)
         run["tests"] = outer.run.get("tests", [])
     for found in inner.lists.longest_first():
         if found.source != "none":

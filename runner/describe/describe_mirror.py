@@ -31,7 +31,7 @@ from describe_settings import nearest_files, read_settings
 from describe_setup import find_migration, find_setup
 from describe_simple import count_source_bytes
 from describe_sources import PUBLIC_INDEX, declared_indexes
-from describe_tests import find_candidates, find_error_filter, pytest_settings
+from describe_tests import find_candidates, pytest_settings
 from describe_variables import list_folder
 
 ENVIRONMENT = ".testmesh-mirror/environment.json"
@@ -60,7 +60,6 @@ def describe_mirror(top: str, request: Request, ini_files: List[Dict[str, Any]])
     return {
         "candidates": candidates,
         "python_bytes": count_source_bytes(upload),
-        "error_filter": find_error_filter(upload, candidates),
         "requirements": dict(requirements, rows=list_index_rows(project) if "+" in requirements["text"] else []),
         "run": {"env": {**services.env, **testmesh.env}},
         "services": services.wanted or None,

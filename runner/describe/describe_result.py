@@ -14,7 +14,6 @@ class Tests(NamedTuple):
     is_cut: bool
     files: List[str]
     is_simple: bool
-    error_filter: Optional[str]
     near: Optional[str]
 
 
@@ -67,7 +66,7 @@ def as_json(found: Description) -> Dict[str, Any]:
         "manage": source.manage, "setup": source.setup, "migration": source.migration,
 
         "pytest": tests.settings, "candidates": tests.candidates, "candidates_cut": tests.is_cut,
-        "test_files": tests.files, "simple": tests.is_simple, "error_filter": tests.error_filter, "near": tests.near,
+        "test_files": tests.files, "simple": tests.is_simple, "near": tests.near,
 
         "requirements": list_as_json(lists.basic), "full": list_as_json(lists.full),
         "grouped": list_as_json(lists.grouped), "extended": list_as_json(lists.extended), "is_locked": found.is_locked,

@@ -25,8 +25,6 @@ CONFIG_FILES = (*PYTEST_SETTINGS, "conftest.py")
 ASSERTS = r"\bassert|\braises\("
 ASSERTS_OR_IS_PLAIN = ASSERTS + r"|def test\w*\((self)?\)"
 TEST_FUNCTION = re.compile(r"def[ \t]+test")
-FILTERS = ("simplefilter", "filterwarnings")
-ERROR_ACTION = r"""\((\s*|[^()]{0,200}action ?= ?)["']error["']"""
 
 
 # ---------------------------------------------------------------- pytest's configuration
@@ -264,29 +262,6 @@ def without_imported(project: Project, paths: List[str], modules: List[str]) -> 
                    for text in importers.get(word, [])[:20] for name in names + [word + " import *"])
 
     return [path for path in paths if not is_imported(path)]
-
-
-def sets_error_filter(node: ast.AST) -> bool:
-    """Whether importing the code calls warnings.simplefilter("error") or the like, outside of a `with`."""
-    if isinstance(node, ast.Call) and getattr(node.func, "attr", getattr(node.func, "id", "")) in FILTERS:
-        actions = node.args[:1] + [word.value for word in node.keywords if word.arg == "action"]
-        return any(getattr(action, "value", None) == "error" for action in actions)
-    if isinstance(node, ast.If) and "'__main__'" in ast.dump(node.test):
-        return False
-    return isinstance(node, (ast.Module, ast.Expr, ast.If, ast.Try, ast.For)) and \
-        any(map(sets_error_filter, ast.iter_child_nodes(node)))
-
-
-def find_error_filter(project: Project, candidates: List[str]) -> Optional[str]:
-    """Returns the first module whose import turns warnings into errors for the rest of pytest's collection, or None."""
-    for path in candidates:
-        text = project.read(path) or ""
-        try:
-            if any(re.search(name + ERROR_ACTION, text) for name in FILTERS) and sets_error_filter(ast.parse(text)):
-                return path
-        except INPUT_ERRORS:
-            continue
-    return None
 
 
 def find_test_files(project: Project, candidates: List[str]) -> List[str]:

@@ -219,7 +219,6 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->test_files = take_strings(json_object_get(root, "test_files"), PATHS_MAX, PATH_MAX_, true,
                                     &self->test_file_count);
     self->question = take_question(json_array_get(json_object_get(root, "questions"), 0));
-    self->error_filter = dup_or_null(root, "error_filter");
     self->near = dup_or_null(root, "near");
     self->refusal = dup_or_null(root, "refusal");
     self->is_unsuitable = json_in_bool(root, "is_unsuitable", false);
@@ -269,7 +268,6 @@ void describe_fini(struct describe *self)
     free(self->setup.folder);
     free(self->migration);
     free(self->name);
-    free(self->error_filter);
     free(self->near);
     free(self->refusal);
     for (size_t kind = 0; kind < LIST_KINDS; kind++)

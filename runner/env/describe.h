@@ -144,7 +144,6 @@ struct describe {
     size_t test_file_count;
     bool is_simple;        /* pytest would find them and nothing else */
     uint64_t python_bytes; /* of its sources */
-    char *error_filter; /* a module of tests whose import turns warnings into errors; or NULL */
     char *near;    /* if no tests are found: why, and files that nearly match; or NULL */
     char *refusal; /* why the request cannot be met, such as an unknown extra; or NULL */
     bool is_unsuitable; /* `refusal` is about compiled code that this node cannot load */

@@ -6,7 +6,7 @@ import of a standard module may find a file of the project.
 
     start          loader, server, warm, fresh, archives, plain (without a sandbox)
     a job          payload, records, installed
-    pytest         plugin, together, sharing, slices, chosen, imports, ending
+    pytest         plugin, together, sharing, slices, chosen, neighbours, imports, ending
     speed          compiler, caches, excerpt, plugin_scan, prebuilt_config, rewritten, preload, preloaded, leading
     causes         cause, advice, interpreter, mismatch, missing, syntax, unchecked
     instructor     given, complete_run, source, hidden, late, own_plugins, seeds, standard_names, tampering, titles

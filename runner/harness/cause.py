@@ -12,7 +12,7 @@ import os
 import re
 import sys
 import traceback
-from os import getpid
+from os import getpid, statvfs
 from resource import RLIM_INFINITY, RLIMIT_DATA, RLIMIT_FSIZE, RLIMIT_NOFILE, getrlimit
 from types import TracebackType
 from typing import Any, Dict, Iterable, Iterator, List, Optional, Tuple
@@ -568,6 +568,43 @@ def find_limit(error: BaseException) -> Optional[Tuple[str, str]]:
     if is_fork or error.args == ("can't start new thread",):
         return "processes and threads", "--module-processes"
     return None
+
+
+class Limits:
+    """Finds the limit that a failed test of a shared process has met. The sandbox (confine_limits.c) tells that only at
+    the end of the process, and cannot say of which module."""
+
+    FLAGS = {"processes and threads": records.MET_PROCESSES, "the size of a file": records.MET_FILE,
+             "disk space": records.MET_TMP, "the number of files": records.MET_INODES}
+
+    def __init__(self) -> None:
+        self.disk = statvfs("/tmp") if getpid() == PAYLOAD_PID else None  # as it was at the last look
+
+    def find_flag(self, error: BaseException) -> int:
+        """Returns one of records.MET_*, or 0."""
+        try:
+            flag = self._look_at_disk()
+            limit = next(filter(None, map(find_limit, chain(error))), None)
+        except Exception:  # as in hint_for_limit(); and the test's patches are still in force
+            return 0
+        return self.FLAGS.get(limit[0], flag) if limit else flag
+
+    def _look_at_disk(self) -> int:
+        """A program that the test started raises nothing, but leaves a full disk or a file of the largest size."""
+        if not self.disk:
+            return 0
+        before, disk = self.disk, statvfs("/tmp")
+        self.disk = disk
+        if disk.f_blocks and not disk.f_bfree:
+            return records.MET_TMP
+        if disk.f_files and not disk.f_ffree:
+            return records.MET_INODES
+        largest = getrlimit(RLIMIT_FSIZE)[0]
+        if not is_limited(RLIMIT_FSIZE) or (before.f_bfree - disk.f_bfree) * disk.f_frsize < largest // 2:
+            return 0
+        sizes = (os.lstat(os.path.join(folder, name)).st_size for top in ("/work", "/tmp", "/dev/shm")
+                 for folder, _, names in os.walk(top) for name in names)
+        return records.MET_FILE if largest in sizes else 0
 
 
 def is_limited(number: int) -> bool:

@@ -30,6 +30,19 @@ STDLIB = os.path.dirname(os.__file__) + os.sep
 PARTIAL_RUN_HINT = ("; its process ran only a part of the suite, so a check of the whole suite needs dist = no "
                     "(--mesh-dist=no)")
 
+left_by_imports: list[Any] = []  # the threads and child processes that were running at the end of the collection
+
+
+def list_threads() -> list[Any]:
+    """The threads for which Python waits at its exit."""
+    threading = sys.modules.get("threading")
+    return [thread for thread in threading.enumerate()
+            if not thread.daemon and thread is not threading.main_thread()] if threading else []
+
+
+def list_children() -> list[Any]:
+    return getattr(sys.modules.get("multiprocessing"), "active_children", list)()
+
 
 def coverage_of(config: Any) -> Any:
     """The plugin of pytest-cov, if it measures."""
@@ -74,6 +87,7 @@ class Ending:
     def __init__(self, stream: Any, root: str, job: dict[str, Any]) -> None:
         self.stream, self.root = stream, root
         self.is_part = job["is_part"]
+        self.is_own = not job["given"]
         self.coverage_form = job["asked"]["coverage"]
         self.patterns = job["asked"]["fetch"]
         self.secrets = {os.fsencode(form) for value in job["secrets"].values() if len(value) >= SECRET_MIN
@@ -135,6 +149,10 @@ class Ending:
             config.option.allure_report_dir = os.path.join(self.root, ALLURE)
         if LOG in self.patterns:
             config.option.log_file = os.path.join(self.root, LOG)
+
+    def pytest_collection_finish(self) -> None:
+        if self.is_own:
+            left_by_imports.extend(list_threads() + list_children())
 
     @pytest.hookimpl(hookwrapper=True, trylast=True)
     def pytest_runtestloop(self, session: pytest.Session) -> Iterator[None]:
@@ -232,15 +250,16 @@ def leave(status: int, is_strict: bool, before: frozenset[str], is_worker: bool)
     Finalising the interpreter costs as much as the run of a small project, and it waits for threads that a test left
     behind. So outside of strict mode (the rules for CI) it is done only if compiled code could crash in it.
 
-    With `is_worker`, the process has posed as a worker of pytest-xdist. It then waits for no thread or child, because
-    the project's hook that would stop them may do nothing in a worker."""
-    threading = sys.modules.get("threading")
-    has_threads = threading is not None and sum(not thread.daemon for thread in threading.enumerate()) > 1
+    It waits for no thread or child that an import has left, because the tests that would stop it may run elsewhere.
+    With `is_worker`, the process has posed as a worker of pytest-xdist. It then waits for none at all, because the
+    project's hook that would stop them may do nothing in a worker."""
+    threads = list_threads()
+    may_wait = is_strict and not any(is_worker or thread in left_by_imports for thread in threads)
     try:
-        if is_worker:
-            for child in getattr(sys.modules.get("multiprocessing"), "active_children", list)():
+        for child in list_children():
+            if is_worker or child in left_by_imports:
                 child.kill()
-        if (is_strict and not (is_worker and has_threads)) or (not has_threads and has_compiled_package(before)):
+        if may_wait or (not threads and has_compiled_package(before)):
             import ctypes
 
             ctypes.pythonapi.Py_Exit(status)

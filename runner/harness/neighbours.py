@@ -1,7 +1,8 @@
-"""Imports the test modules that other processes run, as pytest and each worker of pytest-xdist do. Mirror mode only.
+"""Imports the test modules that other processes run, as pytest and each worker of pytest-xdist do.
 
-pytest visits the files with the caller's arguments, and so in the caller's order. A neighbour is imported, but has no
-tests. The node knows when an import is in progress: if the process ends there, it starts again without neighbours.
+pytest visits the files with the arguments of the whole suite, and so in its order. A neighbour is imported, but has no
+tests here, and its own process reports its errors. The node knows when an import is in progress: if the process ends
+there, it starts again without that neighbour (runner/job/neighbours.h).
 """
 from __future__ import annotations
 
@@ -9,22 +10,32 @@ import ast
 import os
 import sys
 import warnings
-from typing import Any, Iterable, Iterator
+from typing import Any, Container, Iterable, Iterator
 
 import pytest
 from _pytest.reports import CollectReport
 
 from . import leading, plugin, records
 
-FAILED = ("importing all test modules crashed a process or reached a limit, so processes imported only their own; "
-          "independent = yes in testmesh.ini avoids the attempt")
+FAILED = ("importing a test module crashed a process or reached a limit, so later processes did not import all "
+          "modules; independent = yes in testmesh.ini avoids the attempt")
+
+
+class AllExcept:
+    """The neighbours where no caller has listed them: all files that pytest collects, except for `paths`."""
+
+    def __init__(self, paths: Iterable[str]) -> None:
+        self.paths = set(paths)
+
+    def __contains__(self, path: object) -> bool:
+        return path not in self.paths
 
 
 class Neighbours:
     """A pytest plugin. `paths` are absolute, and include none of this process's modules. Unless it `is_part`, the
     process has all selected tests. It then collects the deselected ones too, for plugins that judge the whole suite."""
 
-    def __init__(self, stream: Any, paths: set[str], is_part: bool) -> None:
+    def __init__(self, stream: Any, paths: Container[str], is_part: bool) -> None:
         self.stream, self.paths, self.is_part = stream, paths, is_part
 
     @pytest.hookimpl(tryfirst=True)
@@ -37,7 +48,7 @@ class Neighbours:
         return CollectReport(collector.nodeid, "passed", None, []) if self.is_part else None
 
     def _try_import(self, module: pytest.Module) -> bool:
-        """Drops the module's warnings, which the caller has, but keeps the filters that it adds."""
+        """Drops the module's warnings, which its own process reports, but keeps the filters that it adds."""
         self.stream.send(records.NEIGHBOUR, 1)
         with warnings.catch_warnings(record=True):
             try:

@@ -354,8 +354,8 @@ def pose_for(job, root, paths):
     hidden = shlex.split(os.environ.pop("TESTMESH_PYTEST_ADDOPTS", ""))  # secret options: plugin/addopts.py
     home, command = find_home(job, root), read_run(root).get("command")
     folder, first = home.get("folder", ""), []
-    if home and job["kind"] != "discover" and all(module in home["outside"] for module in modules_of(job)):
-        folder, paths = "", paths and modules_of(job)
+    if "outside" in job:
+        folder, paths = "", paths and (home["outside"] if job["neighbours"] == "all" else modules_of(job))
     elif command:
         folder, first = follow_command(job, root, command)
     elif home:
@@ -383,6 +383,14 @@ def find_home(job, root):
     return dict(home, outside=[]) if names_paths(job, os.path.join(root, home["folder"])) else home
 
 
+def note_outside(job: dict, root: str) -> None:
+    """Modules outside of the tests' folder run from the root, as a suite of their own. If the job has only such
+    modules, lists that suite in job["outside"]."""
+    outside = find_home(job, root).get("outside", ())
+    if all(module in outside for module in modules_of(job)):
+        job["outside"] = outside
+
+
 def names_paths(job, folder):
     return job["asked"]["is_command"] and any(
         word and os.path.exists(os.path.join(folder, word.partition("::")[0])) for word in job["args"])
@@ -393,6 +401,7 @@ def run_module(job, root, stream):
 
     if job["given"]:
         return given.run(job, root, stream)
+    note_outside(job, root)
     recorder = plugin.Recorder(stream, root, job)
     recorder.picks = recorder.picks or bool(read_run(root).get("command"))
     arguments = pose_for(job, root, read_run(root).get("tests", []) if recorder.picks else [job["module"]])
@@ -405,6 +414,7 @@ def run_together(job, root, stream):
 
     if job["given"]:
         return given.run(job, root, stream)
+    note_outside(job, root)
     arguments = pose_for(job, root, read_run(root).get("tests", []))
     has_others = os.getcwd() != root and not set(find_home(job, root).get("outside", ())).isdisjoint(modules_of(job))
     return plugin.run(root, arguments, together.Recorder(stream, root, job, has_others))

@@ -374,10 +374,13 @@ class Recorder:
 
             self.slicer = slices.Slicer([os.path.join(root, path) for path in modules], job["slices"], path_of)
             self.helpers.append(self.slicer)
+        from . import neighbours
+
         self.neighbours = ()   # the paths of the modules that are only imported
+        self.fatal = {os.path.join(root, path) for path in job["fatal"]}  # their import has ended a process
         census = None          # the selection and the journal share one
         if job["asked"]["is_mirror"] and os.path.exists(os.path.join(root, MIRROR, "tests.json")):
-            from . import handback, neighbours, selection
+            from . import handback, selection
 
             self.selection = selection.Selection(root, job, modules, self.slicer)
             self.ids.names = self.selection.names
@@ -385,9 +388,18 @@ class Recorder:
             self.helpers += [self.selection, census]
             self.handback = handback.Handback(root, job, self)
             self.neighbours = self.selection.neighbours
-            self.helpers += [self.handback, neighbours.Neighbours(stream, self.neighbours, self.is_part)]
-            if job["neighbours"] == "failed":
+            self.helpers.append(self.handback)
+            if job["neighbours"] == "failed" or self.fatal:
                 job["warnings"].append(neighbours.FAILED)
+        elif job["neighbours"] == "all" and self.is_part:
+            self.picks = True
+            own = {os.path.join(root, path) for path in modules}
+            self.neighbours = neighbours.AllExcept(own | self.fatal)
+            if "outside" in job:
+                self.neighbours = {os.path.join(root, path) for path in job["outside"]} - own - self.fatal
+        self.importer = neighbours.Neighbours(stream, self.neighbours, self.is_part)
+        if self.neighbours:
+            self.helpers.append(self.importer)
         if self.is_own and job["asked"]["is_strict"]:
             from . import journal
 
@@ -406,7 +418,7 @@ class Recorder:
         self.indexes = {}      # nodeid -> indexes; an id may occur more than once
         self.current = {}      # nodeid -> [position in indexes, torn down]
         self.reported = set()  # nodeids that have an outcome
-        self.full = set()      # (nodeid, when): it met a full disk
+        self.flags = {}        # (nodeid, when) -> what its exception says about the node's limits
         self.missing = {}      # (nodeid, when) -> a word on what was not there, or the limit that was met
         self.raised = {}       # (nodeid, when) -> the report was made of an exception
         self.inner = {}        # nodeid -> its call raised, whatever hooks further out made of it
@@ -444,9 +456,16 @@ class Recorder:
         if not self.is_part:
             return
         files = [os.path.abspath(word.partition("::")[0]) for word in config.args]
-        config.args = [word for word, file in zip(config.args, files)
-                       if file in self.paths or file in self.neighbours or not os.path.isfile(file)] or \
-            sorted(self.paths)
+        words = []
+        for word, file in zip(config.args, files):
+            if not os.path.isfile(file):
+                words.append(word)
+                self.importer.is_part &= "::" not in word  # with --pyargs, pytest must find that test
+            elif file in self.paths:
+                words.append(word)
+            elif file in self.neighbours:
+                words.append(word.partition("::")[0])
+        config.args = words or sorted(self.paths)
         self._admit_part()
 
     def _admit_part(self):
@@ -662,9 +681,8 @@ class Recorder:
         yield
         excinfo = call.excinfo and (call.excinfo.type, call.excinfo.value)
         self.raised[item.nodeid, call.when] = self._is_harmful(excinfo)
-        if excinfo and _is_full(excinfo[1]):
-            self.full.add((item.nodeid, call.when))
         if excinfo:
+            self.flags[item.nodeid, call.when] = self._flags_of(excinfo[1])
             self.missing[item.nodeid, call.when] = causes.hint_for_limit(excinfo[1]) or \
                 causes.hint_for_service(excinfo[1]) or self.causes.hint_for_missing(excinfo[1])
             if isinstance(self.missing[item.nodeid, call.when], causes.Unsupported):
@@ -674,6 +692,9 @@ class Recorder:
             note = self.causes.is_given and self.causes.note_line_ends(excinfo[1])
             if note:
                 self.stream.send(r.WARNED, "", "Note", r.cut(note, r.MESSAGE_MAX), "", 0)
+
+    def _flags_of(self, error: BaseException) -> int:
+        return r.NO_SPACE if _is_full(error) else 0
 
     def _is_harmful(self, excinfo):
         """An exception that neither skips nor xfails."""
@@ -695,8 +716,7 @@ class Recorder:
         outcome, flags = self._outcome(report, when)
         if outcome is None:  # "rerun" and the like: another attempt follows
             return
-        if (report.nodeid, report.when) in self.full:
-            flags |= r.NO_SPACE
+        flags |= self.flags.get((report.nodeid, report.when), 0)
         index = self._index(report.nodeid, when)
         self._tell_grade(report.nodeid, index)
         if when != r.SETUP or outcome != r.PASSED:

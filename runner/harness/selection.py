@@ -34,7 +34,8 @@ class Selection:
         self.alike: dict[str, str] = listed.get("alike", {})
         imported, local = ({os.path.join(root, path) for path in listed.get(key, ())
                             if job["neighbours"] and path not in self.rows} for key in ("imported", "local"))
-        self.neighbours = imported if job["neighbours"] == "all" else set()
+        fatal = {os.path.join(root, path) for path in job["fatal"]}
+        self.neighbours = imported - fatal if job["neighbours"] == "all" else set()
         self.left_out = (imported | local) - self.neighbours
         self.read -= self.left_out
         if self.left_out or job["neighbours"] != "all":  # an omitted file may be the one that imports these

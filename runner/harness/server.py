@@ -30,7 +30,7 @@ HIGH_FD = 1000  # where tests that close "all" descriptors seldom look
 
 # Every job in mirror mode loads these files of ours. A server without their byte code compiles them once.
 FOR_MIRRORS = ("excuse handback identity import_path journal libraries locales observer reporter roles selection serial "
-               "signs withheld worker leading neighbours").split()
+               "signs withheld worker").split()
 
 
 class Confine:

@@ -19,7 +19,7 @@ from typing import Any, Generator, Iterable, Iterator
 import pytest
 from _pytest import runner
 
-from . import plugin, sharing
+from . import cause, plugin, sharing
 from . import records as r
 
 NO_MODULE = -1
@@ -59,6 +59,7 @@ class Recorder(plugin.Recorder):
         super().__init__(stream, root, job)
         self.has_others = has_others
         self.must_end = False
+        self.limits = cause.Limits() if self.is_own else None
         self.helpers.append(sharing.Timer(stream, self._discount))
         self.mark = job["together"]["mark"]
         # The path of each module. A file that is divided into parts may appear more than once.
@@ -66,6 +67,9 @@ class Recorder(plugin.Recorder):
         self.positions: dict[str, int] = {}  # path -> the position of its first part
         for position, path in enumerate(self.files):
             self.positions.setdefault(path, position)
+        if self.is_part and not self.selection and set() < self.fatal & set(self.positions) < set(self.positions):
+            self.has_others = True  # The other modules do not wait for an import that has hung before.
+            self.positions = {path: position for path, position in self.positions.items() if path not in self.fatal}
         self.paths = set(self.positions)
         self.picks = True
         self.is_as_pytest = self.is_own and job["asked"]["is_as_pytest"]
@@ -254,6 +258,9 @@ class Recorder(plugin.Recorder):
             self._leave_out(item, self._find_revoked())
             self._mark_output(NO_MODULE)
             self._enter_stage(position, r.OVER)
+
+    def _flags_of(self, error: BaseException) -> int:
+        return super()._flags_of(error) | (self.limits.find_flag(error) if self.limits else 0)
 
     def _discount(self, seconds: float) -> None:
         self.turn_start += seconds

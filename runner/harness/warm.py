@@ -20,7 +20,7 @@ EARLY = ("_pytest._argcomplete _pytest.config.compat cmd code codeop email.parse
          "getpass pdb pwd termios tomllib "
          "contextvars doctest fractions hashlib pickle pkgutil queue").split()
 # A test can notice these: `import unittest` then suffices for unittest.mock, and gevent warns that it patches ssl too
-# late. A lean server omits them. The others keep them, because a divided suite may rely on another file's import.
+# late. A lean server omits them. The others keep them, for tests that run without the imports of other files.
 NOTICEABLE = "asyncio concurrent.futures ssl unittest.mock".split()
 
 # What scripts import. The server that has no pytest has them instead.
@@ -74,11 +74,11 @@ def import_plugins(will_serve: bool) -> None:
     """Imports our plugins and the shortcuts for pytest, which must be loaded."""
     global has_plugins, config
     from . import ending, excerpt, given, own_plugins, plugin, plugin_scan, rewritten, seeds, standard_names, titles
-    from . import sharing, together, unchecked
+    from . import neighbours, sharing, together, unchecked
 
     has_plugins = True
     plugin_scan.install_filter([plugin, ending, sharing, together, given, seeds, titles, own_plugins, standard_names,
-                                unchecked], will_serve)
+                                unchecked, neighbours], will_serve)
     excerpt.parse_less()
     rewritten.offer()
     if will_serve:

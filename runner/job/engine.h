@@ -161,11 +161,9 @@ struct job_given {
 /* The modules of a project that run in one process, in the order of pytest. */
 struct job_together {
     const char *const *modules; /* paths as of `job_spec.module` */
-    const uint32_t *known_ms;   /* what each took the last time; 0: not known */
     const struct slices *slices; /* of each, as `job_spec.slices`; NULL: none is sliced */
     size_t module_count;
     uint64_t most_ms; /* of any module; 0: no limit but those of the engine */
-    bool is_patient;  /* a module has all of `most_ms`, since it gets no run of its own */
     bool holds;       /* no module is told before the process has ended */
     bool tells_failures; /* without `holds`, a failed module is told like one that has passed */
 };
@@ -178,7 +176,7 @@ enum job_coverage {
 
 /* What the request asks of a run of pytest, besides `job_spec.args`. */
 struct job_asked {
-    bool is_strict;        /* no module gets a second run alone */
+    bool is_strict;        /* as the option "strict" */
     bool is_undivided;     /* the whole suite runs in one process */
     bool is_as_pytest;     /* and there pytest orders the tests, and stops, as its options say */
     bool is_command;       /* `args` are a whole command line, which names what is collected */
@@ -321,8 +319,7 @@ struct job_result {
     /* With `disturbed`: a test, an import or the module ran out of time without having used its
      * limit in CPU time. */
     bool is_late_by_disturbance;
-    uint32_t causes, causes_before; /* verdict_digest_causes(): its own, and of `job_spec.before` */
-    struct run_length length; /* of a session's module; see `session_spec.lengths` */
+    struct run_length length; /* of a session's module */
     struct next_run next; /* of a session's module: the caller's task */
 };
 
@@ -332,9 +329,6 @@ void job_result_fini(struct job_result *self);
 /* Judges by records, output and end. The caller frees what is left in the buffers of `out`. */
 void job_judge(struct verdict *verdict, const struct capture *capture, const struct job_end *end,
                struct job_result *out);
-
-/* Judges a result once more, whose records `verdict` have been joined with others. */
-void job_judge_again(struct verdict *verdict, struct job_result *result);
 
 /* `module` counts in the list of `job_together`. */
 struct job_callbacks {
@@ -346,7 +340,7 @@ struct job_callbacks {
      * record is read. May be NULL. */
     void (*turn)(void *arg, struct job *job, size_t module);
     /* Together, with `holds`: the tests of a module have run. May be NULL. */
-    void (*held)(void *arg, struct job *job, size_t module, uint64_t took_ms);
+    void (*held)(void *arg, struct job *job, size_t module);
     /* Together, without `holds`: a module has passed, or has nothing to run, and another one has
      * begun. So the last one is left for `done`, with the process's fault. `result` is lent as that
      * of `done` is. */
@@ -393,8 +387,8 @@ void job_resume(struct job *self, unsigned slot);
  * the node was paused. */
 uint64_t job_forgiven_ms(const struct job *self);
 
-/* Returns `run_length.startup_ms` of a job that has started; never 0. */
-uint32_t job_startup_ms(const struct job *self);
+/* Returns how long its tests have run: its own time without start-up and session fixtures. */
+uint64_t job_tests_ms(const struct job *self);
 
 /* What it has printed so far; of modules that share its process, what one of them has. */
 const struct capture *job_printed(const struct job *self, size_t module);

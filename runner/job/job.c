@@ -59,6 +59,8 @@ static void finish(struct job *self)
     if (end.struck != JOB_LIMIT_NONE)
         self->timed = NULL; /* the limit is the cause, not the time of the test that ran */
     job_end_turn(self, 0);
+    if (self->together.now > 0)
+        job_charge_limits(self, &self->together.modules[self->together.now - 1]);
     bool has_timed_out = self->callbacks.timed_out && self->spec.given && !self->was_interrupted &&
                          (end.late_ms > 0 || end.struck == JOB_LIMIT_WALL || self->has_late_import);
     if (has_timed_out)
@@ -144,16 +146,21 @@ static void take_packet(struct job *self, const void *packet, size_t len, pid_t 
         self->import_mark = job_mark(self);
         engine_move_job(self->engine, self);
     }
+    struct together *together = &self->together;
+    size_t now = together->now, over_count = together->over_count;
     if (sender != self->payload) {
         self->foreign_record = true;
+        if (now > 0)
+            together->modules[now - 1].has_foreign_record = true;
         return;
     }
     if (job_preload_take(self, packet, len))
         return;
-    size_t now = self->together.now;
     unsigned imports = self->verdict.imports;
     if (verdict_take(&self->verdict, packet, len))
         self->progress_due = true;
+    if (together->over_count > over_count)
+        job_charge_limits(self, &together->modules[together->over[over_count]]);
     if (self->verdict.imports != imports)
         self->importing_ms = clock_mono_ms();
     job_tell_early(self, now, packet, len);

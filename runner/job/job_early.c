@@ -13,34 +13,17 @@
 
 #define NOTABLE_TURN_MS 500
 
-/* Counts the finished modules that precede `current`. For an error during collection, all preceding
- * modules count. */
-static size_t count_preceding(const struct together *together, size_t current, bool is_collector)
-{
-    size_t count = 0;
-    if (is_collector && current > 0)
-        return current - 1;
-    for (size_t i = 0; i < together->over_count; i++)
-        count += together->over[i] + 1 < current;
-    return count;
-}
-
-static void report_case(const struct job *self, size_t current, const struct verdict *verdict,
+static void report_case(const struct job *self, const struct verdict *verdict,
                         const struct verdict_case *test)
 {
     owned_buf line = BUF_INIT;
-    size_t behind = test->worst >= CASE_FAILED
-                        ? count_preceding(&self->together, current, test->is_collector)
-                        : 0;
-    if (slices_are_part(job_slices(&self->spec, current > 0 ? current - 1 : 0)))
-        behind = JOB_EARLY_FINAL;
     verdict_case_write(test, test->worst != CASE_PASSED, &line);
     verdict_case_add_reports(test, &line);
-    self->spec.early.take(self->spec.early.arg, verdict->module, behind, &line);
+    self->spec.early.take(self->spec.early.arg, verdict->module, &line);
 }
 
 /* A failure is reported at once, and again after its teardown. */
-static void report_phase(const struct job *self, size_t current, const struct verdict *verdict,
+static void report_phase(const struct job *self, const struct verdict *verdict,
                          const struct record *record)
 {
     if (record->phase.index >= verdict->case_count)
@@ -51,10 +34,10 @@ static void report_phase(const struct job *self, size_t current, const struct ve
                       : record->phase.when != RECORD_SUBTEST && test->worst >= CASE_FAILED &&
                             record->phase.outcome == RECORD_FAILED;
     if (is_due && test->id)
-        report_case(self, current, verdict, test);
+        report_case(self, verdict, test);
 }
 
-static void report_problem(const struct job *self, size_t current, const struct verdict *verdict,
+static void report_problem(const struct job *self, const struct verdict *verdict,
                            struct cursor_text id)
 {
     for (size_t i = 0; i < verdict->problem_count; i++) {
@@ -62,7 +45,7 @@ static void report_problem(const struct job *self, size_t current, const struct 
         bool is_module = strcmp(problem->id, verdict->module) == 0;
         if (strlen(problem->id) == id.len && memcmp(problem->id, id.data, id.len) == 0 &&
             (problem->failed || (is_module && self->spec.early.has_all)))
-            report_case(self, current, verdict,
+            report_case(self, verdict,
                         &(struct verdict_case){.id = problem->id,
                                                .texts = {problem->message, problem->longrepr},
                                                .worst = problem->failed ? CASE_ERROR : CASE_SKIPPED,
@@ -75,8 +58,7 @@ void job_tell_death(struct job *self, const struct job_end *end)
 {
     const struct verdict_case *running = job_running_test(self);
     if (!running || !self->spec.early.take || self->spec.early.has_all || end->cancelled ||
-        end->lost || self->verdict.tampered ||
-        job_only_moves_module(self, self->supervise.verdict.limit))
+        end->lost || self->verdict.tampered)
         return;
     char message[VERDICT_MESSAGE];
     struct verdict_case test = {.id = mem_strdup(running->id),
@@ -85,7 +67,7 @@ void job_tell_death(struct job *self, const struct job_end *end)
     verdict_explain_end(&self->verdict, end, message, sizeof message);
     verdict_case_fail(&test, message);
     test.worst = end->late_ms > 0 ? CASE_FAILED : CASE_ERROR;
-    report_case(self, self->together.now, job_current_verdict(self), &test);
+    report_case(self, job_current_verdict(self), &test);
     verdict_case_fini(&test);
 }
 
@@ -120,9 +102,9 @@ void job_tell_early(const struct job *self, size_t current, const void *packet, 
             if (is_turn && record.stage.module < self->together.count)
                 current = record.stage.module + 1;
         } else if (record.kind == RECORD_PHASE && verdict->module) {
-            report_phase(self, current, verdict, &record);
+            report_phase(self, verdict, &record);
         } else if (record.kind == RECORD_PROBLEM && verdict->module) {
-            report_problem(self, current, verdict, record.problem.id);
+            report_problem(self, verdict, record.problem.id);
         }
     }
 }

@@ -6,11 +6,6 @@
 #include "proto/base/buf.h"
 
 #include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-/* A value of `behind`: the test is in a part of a divided module, which is never run again. */
-#define JOB_EARLY_FINAL SIZE_MAX
 
 #define JOB_LONG_TURN_MS 10000
 
@@ -22,9 +17,8 @@ struct job_turn {
 
 struct job_early {
     /* Called from the event loop; NULL disables the reports. `cases` has a JSON line for each test,
-     * and the callback may modify it. For a failure, `behind` is the number of modules that precede
-     * `module` in the process's list and have already run. */
-    void (*take)(void *arg, const char *module, size_t behind, struct buf *cases);
+     * and the callback may modify it. */
+    void (*take)(void *arg, const char *module, struct buf *cases);
     /* Called when a test has run for a while, when it becomes long, and at its end. May be NULL. */
     void (*turn)(void *arg, const char *module, const char *test, struct job_turn turn);
     void *arg;

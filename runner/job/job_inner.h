@@ -147,7 +147,7 @@ struct job {
     size_t timed_case;
     uint32_t first_turn_ms;    /* its own time before its first test; 0 until then */
     struct job_turn told_turn; /* the state of this test that `spec.early` knows */
-    bool has_dropped_neighbours;
+    unsigned neighbour_deaths;
     bool late;        /* it was over its time, and the process is ended for that */
     uint64_t late_ms; /* what such tests took, in all processes */
     uint32_t late_limit_ms; /* the limit that the last one was over */
@@ -165,6 +165,8 @@ struct job {
     size_t turn_of; /* the module that was told last to run, counted from 1 */
     struct buf left_out; /* the last packet of job_leave_out() */
     bool makes_way;
+    uint64_t forks_refused; /* the cgroup's counts at the last job_charge_limits() */
+    uint64_t oom_kills;
 };
 
 /* Copies what is to be run. Errors: ERR_INVALID. */
@@ -236,6 +238,10 @@ int job_open_script(struct job *self, struct err *err) ERR_CHECKED;
 /* Of modules that share a process: tells whose tests run, and what has passed. */
 void job_tell_modules(struct job *self);
 
+/* Called when a module's turn in a shared process is over. Notes a limit that the kernel has
+ * counted since the last call. */
+void job_charge_limits(struct job *self, struct together_module *module);
+
 /* Called after `verdict` has taken the packet, before which it was the turn of module `now`. */
 void job_tell_early(const struct job *self, size_t now, const void *packet, size_t len);
 
@@ -276,9 +282,6 @@ void job_add_output(struct job *self, const char *bytes, size_t len);
 /* Ends the process for a limit, unless it is being ended already. */
 void job_strike(struct job *self, enum supervise_limit limit, uint64_t used, uint64_t allowed);
 
-/* Whether a stop for `limit` only makes a slow module begin again alone. */
-bool job_only_moves_module(const struct job *self, enum supervise_limit limit);
-
 /* Makes a job's process print its stacks and end (offer_stacks() in harness/payload.py). Unlike
  * SIGABRT, it dumps no core, which a piped core_pattern would take despite the core limit. It counts
  * from the top, because C libraries reserve different numbers of the lowest real-time signals. */
@@ -296,8 +299,8 @@ void job_tell_death(struct job *self, const struct job_end *end);
 /* Tells `spec.early` that the timed test has run for a while, or that such a test has ended. */
 void job_tell_turn(struct job *self, bool is_running);
 
-/* Called when a process has ended. If that was in a neighbour's import, starts the job over
- * without neighbours and returns true. */
+/* Called when a process has ended. If that was in an import, later processes leave the module out.
+ * If it was a neighbour, starts the job over and returns true. */
 bool job_drops_neighbours(struct job *self, const struct job_end *end);
 
 /* Called when a process has ended. Gives the test that was running its module's last output. */

@@ -5,6 +5,7 @@
  * and that time does not count. job_start_over() instead discards all results and begins again. */
 #include "runner/job/job_inner.h"
 
+#include "proto/base/str.h"
 #include "proto/base/u64.h"
 #include "runner/job/verdict_case.h"
 
@@ -68,7 +69,7 @@ static void reset_process(struct job *self)
     self->owed_signal = 0;
     self->wait_status = 0;
     self->confined = (struct confine_end){0};
-    self->process_peak = 0;
+    self->process_peak = self->forks_refused = self->oom_kills = 0;
     self->has_cgroup = false;
     self->counts_processes = false;
     self->cgroup_count = 0;
@@ -100,13 +101,22 @@ void job_start_over(struct job *self)
 
 bool job_drops_neighbours(struct job *self, const struct job_end *end)
 {
-    /* A job that has results cannot start over, and the project's code may forge the record. */
-    bool has_results =
-        self->verdict.turns > 0 || self->verdict.processes > 0 || self->together.reported_count > 0;
-    if (!self->spec.neighbours || !self->verdict.is_in_neighbour || self->has_dropped_neighbours ||
-        has_results || end->cancelled || end->lost || self->is_unwanted)
+    struct neighbours *neighbours = self->spec.neighbours;
+    const char *path = buf_str(&self->verdict.importing);
+    if (!neighbours || neighbours->are_unwanted || self->verdict.turns > 0 || end->cancelled ||
+        end->lost || self->is_unwanted)
         return false;
-    self->has_dropped_neighbours = self->spec.neighbours->have_failed = true;
+    /* If a conftest.py has kept pytest from the modules, a process that names only its own module
+     * may not need that file. In mirror mode, all have the caller's arguments. */
+    if (str_ends_with(path, "conftest.py") ||
+        (self->spec.together && self->verdict.ended && self->together.turns == 0))
+        neighbours->have_failed |= !self->spec.asked.is_mirror;
+    else if (*path)
+        neighbours_add_fatal(neighbours, path);
+    /* A job that has results cannot start over, and the project's code may forge the record. */
+    if (!self->verdict.is_in_neighbour || self->verdict.processes > 0 ||
+        self->together.reported_count > 0 || self->neighbour_deaths++ > NEIGHBOURS_FATAL_MAX)
+        return false;
     job_start_over(self);
     return true;
 }

@@ -2,6 +2,8 @@
 #include "proto/base/mem.h"
 #include "runner/jail/confine_spec.h"
 #include "runner/job/job_inner.h"
+#include "runner/job/job_together.h"
+#include "runner/job/verdict_judge.h"
 
 #include <signal.h>
 #include <string.h>
@@ -87,6 +89,21 @@ static void add_met_limits(const struct job *self, struct job_end *end, bool *is
         meet(end, JOB_LIMIT_FILE, limits->file_bytes);
 }
 
+void job_charge_limits(struct job *self, struct together_module *module)
+{
+    uint64_t forks = self->counts_processes ? cgroup_forks_refused(&self->slot->cgroup) : 0;
+    uint64_t kills = self->has_cgroup ? cgroup_oom_kills(&self->slot->cgroup) : 0;
+    if (module->met == JOB_LIMIT_NONE && forks > self->forks_refused)
+        module->met = JOB_LIMIT_PROCESSES;
+    if (module->met == JOB_LIMIT_NONE && WIFSIGNALED(self->wait_status) &&
+        WTERMSIG(self->wait_status) == SIGXFSZ && module->state != TOGETHER_OVER)
+        module->met = JOB_LIMIT_FILE;
+    if (module->met == JOB_LIMIT_NONE && kills > self->oom_kills)
+        module->met = JOB_LIMIT_MEMORY;
+    self->forks_refused = forks;
+    self->oom_kills = kills;
+}
+
 #define TOO_LARGE "(project too large)"
 
 static bool ends_with(const char *text, const char *end)
@@ -164,9 +181,12 @@ static const char *end_of(const struct buf *text)
     return buf_str(text) + (text->len > RECORD_LONGREPR_MAX ? text->len - RECORD_LONGREPR_MAX : 0);
 }
 
-void job_judge_again(struct verdict *verdict, struct job_result *result)
+void job_judge(struct verdict *verdict, const struct capture *capture, const struct job_end *end,
+               struct job_result *result)
 {
-    buf_clear(&result->cases);
+    result->output = (struct job_output){.kept = BUF_INIT, .total_bytes = capture->total_bytes};
+    capture_text(capture, &result->output.kept);
+    result->end = *end;
     verdict_conclude(verdict, &result->end, end_of(&result->output.kept), &result->cases,
                      &result->verdict);
     result->verdict.excess = verdict->excess;
@@ -178,13 +198,24 @@ void job_judge_again(struct verdict *verdict, struct job_result *result)
     tell_limit(&result->end, result);
 }
 
-void job_judge(struct verdict *verdict, const struct capture *capture, const struct job_end *end,
-               struct job_result *out)
+void job_judge_module(struct job *self, size_t at, struct job_end end, struct job_result *result)
 {
-    out->output = (struct job_output){.kept = BUF_INIT, .total_bytes = capture->total_bytes};
-    capture_text(capture, &out->output.kept);
-    out->end = *end;
-    job_judge_again(verdict, out);
+    struct together_module *module = &self->together.modules[at];
+    const uint64_t allowed[JOB_LIMIT_INODES + 1] = {
+        [JOB_LIMIT_MEMORY] = self->limits.memory_bytes,
+        [JOB_LIMIT_PROCESSES] = self->limits.processes,
+        [JOB_LIMIT_FILE] = self->limits.file_bytes,
+        [JOB_LIMIT_TMP] = self->limits.tmp_bytes,
+        [JOB_LIMIT_INODES] = confine_spec_default().tmp_inodes};
+    if (!self->spec.given && !verdict_is_good(&module->verdict)) {
+        owned_buf failures = BUF_INIT;
+        verdict_print_failures(&module->verdict, &failures);
+        outputs_append(&self->outputs, at, buf_str(&failures), failures.len);
+        end.foreign_record |= module->has_foreign_record;
+        if (end.struck == JOB_LIMIT_NONE && !end.cancelled && !end.lost && allowed[module->met] > 0)
+            meet(&end, module->met, allowed[module->met]);
+    }
+    job_judge(&module->verdict, outputs_of(&self->outputs, at), &end, result);
 }
 
 static void take_fault(struct job *self, struct job_end *end, struct verdict_fault *out)
@@ -212,10 +243,8 @@ void job_tell(struct job *self, struct job_end *end)
     self->verdict.blob = (struct buf)BUF_INIT;
     if (self->spec.kind == JOB_RUN || self->spec.kind == JOB_TOGETHER)
         take_fault(self, end, &fault);
-    uint32_t causes = verdict_digest_causes(&self->verdict);
-    uint32_t causes_before = self->spec.before ? verdict_digest_causes(self->spec.before) : 0;
     if (self->spec.before)
-        verdict_join(&self->verdict, self->spec.before, false, end);
+        verdict_join(&self->verdict, self->spec.before, end);
     if (end->struck == JOB_LIMIT_NONE && !end->cancelled && !end->lost && !end->setup_failed)
         add_met_limits(self, end, &is_likely);
     struct job_result result = {
@@ -227,8 +256,6 @@ void job_tell(struct job *self, struct job_end *end)
         .modules = self->verdict.modules,
         .module_count = self->verdict.module_count,
         .cold_start = self->cold,
-        .causes = causes,
-        .causes_before = causes_before,
         .fault = fault,
         .blob = blob,
         .together = self->verdict.together,

@@ -12,17 +12,11 @@
 #define KILL_AFTER_MS 300
 #define DUMP_BYTES    ((size_t)256 << 10) /* of its end, which has the main thread */
 
-bool job_only_moves_module(const struct job *self, enum supervise_limit limit)
-{
-    return limit == SUPERVISE_LIMIT_WALL && !self->late && self->spec.together &&
-           !self->spec.together->is_patient;
-}
-
 struct supervise_rung job_begin_dump(struct job *self, enum supervise_limit limit)
 {
     bool is_of_time = limit == SUPERVISE_LIMIT_WALL || limit == SUPERVISE_LIMIT_CPU;
     if (!is_of_time || !self->spec.asked.wants_stacks || self->payload <= 0 ||
-        self->supervise.state != SUPERVISE_RUNNING || job_only_moves_module(self, limit))
+        self->supervise.state != SUPERVISE_RUNNING)
         return (struct supervise_rung){0};
     if (!self->late) /* else they have just been read, and later ones would shift the blame */
         job_read_records(self);

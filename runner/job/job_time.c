@@ -54,7 +54,7 @@ struct own_span job_until_sample(const struct job *self, const struct own_span *
 }
 
 /* The fixtures are taken to have waited for a CPU as much as the job has on average. */
-uint32_t job_startup_ms(const struct job *self)
+static uint32_t job_startup_ms(const struct job *self)
 {
     struct own_span span = job_since(self, &self->start_mark);
     uint64_t own_ms = (span.wall_us - lost_us(&span)) / 1000;
@@ -63,6 +63,15 @@ uint32_t job_startup_ms(const struct job *self)
         return (uint32_t)own_ms + 1;
     return self->first_turn_ms +
            (uint32_t)(own_ms * (shared_us / 1000) / (span.wall_us / 1000 + 1));
+}
+
+uint64_t job_tests_ms(const struct job *self)
+{
+    struct own_span span = job_since(self, &self->start_mark);
+    uint64_t own_ms = self->first_turn_ms ? (span.wall_us - lost_us(&span)) / 1000 : 0;
+    uint64_t fixture_ms =
+        self->together.sharing_ms ? clock_mono_ms() - self->together.sharing_ms : 0;
+    return own_ms - u64_min(own_ms, job_startup_ms(self) + fixture_ms);
 }
 
 struct verdict *job_current_verdict(struct job *self)
@@ -80,8 +89,7 @@ struct verdict_case *job_running_test(struct job *self)
 
 void job_end_module(struct job *self, const struct own_span *span, uint64_t limit_ms)
 {
-    if (!self->spec.together || self->spec.together->is_patient)
-        disturbance_add(&job_current_verdict(self)->disturbance, own_span_judge(span, limit_ms));
+    disturbance_add(&job_current_verdict(self)->disturbance, own_span_judge(span, limit_ms));
     job_strike(self, SUPERVISE_LIMIT_WALL, own_span_counted_ms(span, OWN_TIME_SLOWEST), limit_ms);
 }
 

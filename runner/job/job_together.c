@@ -3,8 +3,7 @@
  * collected or run.
  *
  * `together.now` is the 1-based number of the module whose turn it is, or 0. A job that `holds` its
- * results reports none before the process ends. In one that `is_patient`, each module gets its full
- * time limit. */
+ * results reports none before the process ends. */
 #include "runner/job/job_together.h"
 
 #include "proto/base/clock.h"
@@ -25,7 +24,7 @@ static void report_passed(struct job *self, size_t at)
     struct job_result result = {.wall_ms = module->us / 1000,
                                 .cold_start = self->cold,
                                 .collect_ms = self->together.first_ms};
-    job_judge(&module->verdict, outputs_of(&self->outputs, at), &(struct job_end){0}, &result);
+    job_judge_module(self, at, (struct job_end){0}, &result);
     self->callbacks.passed(self->arg, self, at, &result);
     job_result_fini(&result);
     together_drop(&self->together, at);
@@ -55,7 +54,7 @@ static void report_held(struct job *self)
     for (; together->reported_count < together->over_count; together->reported_count++) {
         size_t at = together->over[together->reported_count];
         if (self->callbacks.held)
-            self->callbacks.held(self->arg, self, at, together->modules[at].us / 1000);
+            self->callbacks.held(self->arg, self, at);
     }
 }
 
@@ -145,22 +144,12 @@ void job_repeat_left_out(struct job *self)
         job_make_way(self);
 }
 
-/* Returns the limit of the current turn. Fixtures that outlive the module extend it, but not beyond
- * the module's full limit. So does the limit of one test, which is to end a hang without a move. */
+/* Returns the limit of the current turn, or 0 for none. */
 static uint64_t turn_limit_ms(const struct job *self)
 {
-    size_t now = self->together.now;
     uint64_t max_ms = self->spec.together->most_ms;
-    if (self->spec.together->is_patient && max_ms > 0)
-        return now > 0 || max_ms > PYTEST_MS ? max_ms : PYTEST_MS;
-    if (now == 0)
-        return PYTEST_MS;
-    uint64_t known_ms = (uint64_t)JOB_MODULE_FACTOR * self->spec.together->known_ms[now - 1];
-    uint64_t wanted_ms = known_ms > JOB_MODULE_MS ? known_ms : JOB_MODULE_MS;
-    wanted_ms += self->together.shared_now_us / 1000 + self->spec.asked.test_timeout_ms;
-    if (self->together.is_sharing)
-        return max_ms > 0 ? max_ms : wanted_ms + PYTEST_MS;
-    return max_ms > 0 && max_ms < wanted_ms ? max_ms : wanted_ms;
+    bool is_in_module = self->together.now > 0 || (self->verdict.is_in_neighbour && max_ms > 0);
+    return is_in_module || max_ms > PYTEST_MS ? max_ms : PYTEST_MS;
 }
 
 void job_watch_modules(struct job *self)
@@ -174,10 +163,10 @@ void job_watch_modules(struct job *self)
     }
     uint64_t allowed_ms = turn_limit_ms(self);
     struct own_span span = job_until_sample(self, &self->stage_mark);
-    if (!own_span_is_over(&span, allowed_ms))
+    if (allowed_ms == 0 || !own_span_is_over(&span, allowed_ms))
         return;
     job_read_records(self); /* the turn's end may be waiting in the socket */
-    if (self->stage == together->turns && turn_limit_ms(self) <= allowed_ms)
+    if (self->stage == together->turns)
         job_end_module(self, &span, allowed_ms);
 }
 

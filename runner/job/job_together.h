@@ -5,11 +5,6 @@
 
 #include "runner/job/engine.h"
 
-/* A module may hold up the others this long. Exceeding it is no failure: the module runs again
- * alone. */
-#define JOB_MODULE_MS     10000
-#define JOB_MODULE_FACTOR 3 /* or this multiple of its last duration, if that is longer */
-
 struct job_shared_status {
     /* The start-up cost so far, which another process would pay again: the time until the first
      * test, plus that of fixtures that outlive a module. */
@@ -28,5 +23,11 @@ void job_make_way(struct job *self);
 
 /* Returns the results so far of a module that has not been reported; borrowed. */
 const struct verdict *job_module_verdict(const struct job *self, size_t module);
+
+/* Judges a module whose turn is over or whose process has ended, with the `end` that applies to it.
+ * If a project's own module has failed, the result names a limit that it met, and its output shows
+ * the failures. Call it once for a module, and free `result` with job_result_fini(). */
+void job_judge_module(struct job *self, size_t module, struct job_end end,
+                      struct job_result *result);
 
 #endif

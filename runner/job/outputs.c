@@ -89,6 +89,11 @@ void outputs_add(struct outputs *self, const char *bytes, size_t len)
     }
 }
 
+void outputs_append(struct outputs *self, size_t module, const char *bytes, size_t len)
+{
+    capture_add(&self->modules[module + 1], bytes, len);
+}
+
 const struct capture *outputs_of(const struct outputs *self, size_t module)
 {
     return &self->modules[module + 1];

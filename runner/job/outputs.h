@@ -29,6 +29,9 @@ void outputs_fini(struct outputs *self);
 /* Adds the next bytes of the stream. A mark may be split between calls. */
 void outputs_add(struct outputs *self, const char *bytes, size_t len);
 
+/* Adds text of the node's own to the output of a module. */
+void outputs_append(struct outputs *self, size_t module, const char *bytes, size_t len);
+
 /* Frees the output of a module whose result has been reported. */
 void outputs_drop(struct outputs *self, size_t module);
 

@@ -141,6 +141,12 @@ enum record_stage {
 /* Bits of `flags`: what the harness saw besides the report. */
 #define RECORD_FLAG_RAISED   1u /* the phase raised, yet its report says that it passed */
 #define RECORD_FLAG_NO_SPACE 2u /* it raised an error that says that the disk is full */
+/* In a shared process of a project's own tests: the limit that the phase has met. */
+#define RECORD_FLAG_MET_PROCESSES 4u
+#define RECORD_FLAG_MET_FILE      8u
+#define RECORD_FLAG_MET_TMP       16u
+#define RECORD_FLAG_MET_INODES    32u
+#define RECORD_FLAGS              63u
 
 /* In the unit of credit.h. */
 struct record_credit {

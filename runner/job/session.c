@@ -1,10 +1,9 @@
 /* Runs a list of test modules, the session's *members*, as a sequence of jobs in one slot.
  *
  * on_step() is the driver: whenever no job runs, it asks session_plan_next() for the next action.
- * Members first share one process. Those that do not pass run alone, in case another module broke
- * them. Those that still fail may run once more with the suite from its start, in case they depend
- * on an earlier module. A *verdict* holds the test results of a run, and is joined with that of the
- * next.
+ * Members first share one process. With an instructor's tests, those that do not pass run alone, in
+ * case another module broke them. A *verdict* holds the test results of a run, and is joined with
+ * that of the next.
  *
  * A job's callbacks never start the next job; they schedule a step on the event loop. Throughout
  * the file, `at` is an index into `members`. */
@@ -36,13 +35,12 @@ struct member {
     size_t suite_index;
     bool is_unwanted;
     bool may_pass_on;
-    uint32_t alike;              /* as in struct session_spec */
-    uint32_t repeat_causes;      /* as in struct session_spec */
-    bool lacks_predecessors;     /* some earlier module of the suite did not run in its process */
+    bool has_timed_out;          /* as in struct module_runs */
+    bool was_completed;          /* it ran to its end in a shared process */
     bool saw_end;                /* its shared process reached the end of pytest */
-    struct buf printed;          /* its output in a shared process, if a test timed out there */
+    struct run_length length;    /* of its first run; zeros before the end of that */
+    struct buf printed;          /* its output in a shared process, if it continues alone */
     struct verdict before;       /* the results of its earlier runs, if `before.begun` */
-    struct job_result *held;     /* its result so far, in SESSION_AGAIN; owned, borrows `before` */
     struct ending *fault_ending; /* from its first process that had a fault; or NULL */
     struct ending *files_ending; /* from its last process with files or coverage; or NULL */
 };
@@ -52,21 +50,15 @@ struct session {
     struct job_spec spec; /* owned */
     const struct session_callbacks *callbacks;
     void *arg;
-    char **suite;               /* the paths of all modules of the project; owned */
-    uint32_t *known_ms;         /* their durations, including those measured here; 0 if unknown */
-    struct run_length *lengths; /* likewise; or NULL, as in struct session_spec */
-    uint32_t startup_ms;        /* of the last job that has ended */
+    char **suite;      /* the paths of all modules of the project; owned */
+    uint64_t tests_ms; /* the sum of job_tests_ms() over the jobs that have ended */
+    uint64_t seen_ms;  /* the last result of session_tests_ms() */
     struct slices *slices;
-    bool *timed_out; /* for each module: one of its tests has met `job_asked.test_timeout_ms` */
-    bool *bond;      /* as in struct session_spec */
+    bool *bond; /* as in struct session_spec, like the next three */
     size_t suite_count;
-    enum session_order order; /* as in struct session_spec, like the next six */
-    bool may_skip_order;
-    bool is_independent;
-    bool counts_disturbed;
+    uint32_t whole_ms;
     bool outlasts_failures;
-    bool counts_wall_start;
-    uint32_t unknown_ms;
+    struct repeat_policy policy;
     struct member *members;
     size_t count;
     struct session_plan plan; /* has a sentinel in SESSION_OVER at index `count` */
@@ -79,16 +71,14 @@ struct session {
     bool is_hurried;        /* the node is about to stop */
     bool is_late;           /* the session has used up its time, and starts no new module */
     bool has_reported;      /* at least one result has been reported */
-    bool starts_over;       /* a timeout has interrupted the run in order */
     bool is_sharing;        /* `job` is the process of modules in SESSION_SHARES */
     uint64_t forgiven_ms;   /* the time that the limits of finished jobs did not count */
     struct event *step_event;
     struct job *job; /* the running job; or NULL */
     size_t current;  /* the member that is running; `count` if none is */
-    /* The next four arrays describe the modules of a shared process, and have `shared` items. */
+    /* The next three arrays describe the modules of a shared process, and have `shared` items. */
     size_t *member_indexes; /* `count` for a module of the suite that is no member */
     const char **paths;
-    uint32_t *times;
     struct slices *ranges;
     size_t shared;
     struct job_together together;
@@ -99,126 +89,37 @@ static const char *module_path(const struct session *self, size_t at)
     return self->suite[self->members[at].suite_index];
 }
 
-static bool is_divided(const struct session *self, size_t at)
-{
-    return slices_are_part(self->slices[self->members[at].suite_index]);
-}
-
-static bool has_timed_out(const struct session *self, size_t at)
-{
-    return self->timed_out[self->members[at].suite_index];
-}
-
-static bool is_complete_run(const struct session *self)
-{
-    return self->spec.given && self->spec.given->is_whole;
-}
-
-static bool is_never_alone(const struct session *self)
-{
-    return self->spec.asked.is_strict || self->is_independent;
-}
-
-static struct run_length get_length(const struct session *self, size_t at)
-{
-    return self->lengths ? self->lengths[self->members[at].suite_index] : (struct run_length){0};
-}
-
 /* Only the first run of a member counts. */
-static void record_duration(struct session *self, size_t at, const struct verdict *run,
-                            uint64_t took_ms)
+static void record_length(struct session *self, size_t at, const struct verdict *run)
 {
-    if (self->lengths && get_length(self, at).own_ms == 0)
-        self->lengths[self->members[at].suite_index] = (struct run_length){
-            verdict_own_ms(run), self->job ? job_startup_ms(self->job) : self->startup_ms};
-    uint32_t *known_ms = &self->known_ms[self->members[at].suite_index];
-    if (*known_ms == 0)
-        *known_ms = took_ms == 0 ? 1 : took_ms < UINT32_MAX ? (uint32_t)took_ms : UINT32_MAX;
+    if (self->members[at].length.own_ms == 0)
+        self->members[at].length.own_ms = verdict_own_ms(run);
 }
 
-/* Returns the mean of the known durations, or 0 if there are none. It is the estimate for the other
- * modules. */
-static uint32_t mean_ms(const struct session *self)
+/* Whether a member has predecessors, which all ran here within `whole_ms`. */
+static bool is_in_order(const struct session *self, size_t at)
 {
-    uint64_t sum_ms = 0;
-    size_t known = 0;
-    for (size_t i = 0; i < self->suite_count; i++) {
-        sum_ms += self->known_ms[i];
-        known += self->known_ms[i] > 0;
-    }
-    return known > 0 ? (uint32_t)(sum_ms / known) : 0;
-}
-
-/* Whether the suite is quick enough to be run from its start for the sake of a few modules. */
-static bool is_short_suite(const struct session *self)
-{
-    uint64_t sum_ms = 0, startup_ms = 0, known = 0;
-    for (size_t i = 0; i < self->suite_count; i++) {
-        struct run_length length = self->lengths ? self->lengths[i] : (struct run_length){0};
-        uint32_t ms = length.own_ms ? length.own_ms : self->known_ms[i];
-        sum_ms += ms;
-        known += ms > 0;
-        startup_ms = u64_max(startup_ms, length.startup_ms);
-    }
-    return known > 0 && sum_ms / known * self->suite_count + startup_ms < REPEATS_SHORT_SUITE_MS;
-}
-
-static struct repeat_policy describe_policy(const struct session *self)
-{
-    return (struct repeat_policy){.order = self->order,
-                                  .is_never_alone = is_never_alone(self),
-                                  .is_complete_run = is_complete_run(self),
-                                  .counts_disturbed = self->counts_disturbed,
-                                  .neighbours_suffice = neighbours_suffice(self->spec.neighbours),
-                                  .may_skip_order = self->may_skip_order,
-                                  .is_quiet = self->spec.is_quiet};
-}
-
-/* Adds the member's facts to those of its last run. */
-static struct module_runs describe_runs(const struct session *self, size_t at,
-                                        struct module_runs runs)
-{
-    const struct member *member = &self->members[at];
-    runs.is_unwanted = member->is_unwanted;
-    runs.is_part = is_divided(self, at);
-    runs.has_timed_out = has_timed_out(self, at);
-    runs.lacks_predecessors = member->lacks_predecessors;
-    runs.may_pass_on = member->may_pass_on;
-    return runs;
+    uint64_t ms = 0;
+    for (size_t i = 0; i < at && ms < self->whole_ms; i++)
+        ms += self->members[i].length.own_ms;
+    return at > 0 && self->members[at].suite_index == at && ms < self->whole_ms;
 }
 
 static bool runs_once(const struct session *self, size_t at)
 {
-    struct repeat_policy policy = describe_policy(self);
-    struct module_runs runs = describe_runs(self, at, (struct module_runs){0});
-    return next_run_is_once(&policy, &runs);
+    return next_run_is_once(
+        &self->policy, &(struct module_runs){.has_timed_out = self->members[at].has_timed_out});
 }
 
-static struct next_run decide_next(const struct session *self, size_t at,
-                                   struct module_runs last_run)
+/* Adds the member's facts to `runs`, which has those of its last run. */
+static struct next_run decide_next(const struct session *self, size_t at, struct module_runs runs)
 {
-    struct repeat_policy policy = describe_policy(self);
-    struct module_runs runs = describe_runs(self, at, last_run);
-    /* The length takes a walk over the suite, which a pass does not need. A bond keeps its results
-     * until the caller decides, so that no second process runs it meanwhile. */
-    policy.is_short_suite = runs.last != LAST_GOOD && !self->bond && is_short_suite(self);
-    return next_run_decide(&policy, &runs);
-}
-
-static void report_run(const struct session *self, size_t at, uint64_t took_ms,
-                       struct repeats repeats)
-{
-    struct run_length length = get_length(self, at);
-    repeats.startup_ms = length.startup_ms;
-    if (self->callbacks->ran)
-        self->callbacks->ran(self->arg, at, took_ms && self->lengths ? length.own_ms : took_ms,
-                             repeats);
-}
-
-static void return_module(struct session *self, size_t at, bool is_deferred)
-{
-    self->plan.modules[at] = SESSION_OVER;
-    self->callbacks->left(self->arg, at, is_deferred);
+    const struct member *member = &self->members[at];
+    runs.is_unwanted = member->is_unwanted;
+    runs.has_timed_out = member->has_timed_out;
+    runs.is_in_order = runs.disturbance != DISTURBANCE_NONE && is_in_order(self, at);
+    runs.may_pass_on = member->may_pass_on;
+    return next_run_decide(&self->policy, &runs);
 }
 
 static void schedule_step(struct session *self) { event_active(self->step_event, 0, 0); }
@@ -242,7 +143,7 @@ static void forget_job(struct session *self, const struct job *job, const struct
         self->callbacks->timed_out(self->arg);
     (void)read_status(self, job);
     self->forgiven_ms += job_forgiven_ms(job);
-    self->startup_ms = job_startup_ms(job);
+    self->tests_ms += job_tests_ms(job);
     self->job = NULL;
     self->is_sharing = false;
 }
@@ -316,15 +217,10 @@ static enum last_run classify_result(const struct verdict_result *verdict)
 static void decide_on_result(const struct session *self, size_t at, struct job_result *result)
 {
     const struct verdict_result *verdict = &result->verdict;
-    uint32_t alike = self->members[at].alike;
-    result->next =
-        decide_next(self, at,
-                    (struct module_runs){.last = classify_result(verdict),
-                                         .disturbance = verdict->disturbance.kind,
-                                         .fails_alike = result->causes &&
-                                                        result->causes == result->causes_before,
-                                         .fails_anew = alike && result->causes != alike,
-                                         .is_tampered = verdict->tampered});
+    result->next = decide_next(self, at,
+                               (struct module_runs){.last = classify_result(verdict),
+                                                    .disturbance = verdict->disturbance.kind,
+                                                    .is_tampered = verdict->tampered});
     if (!result->next.is_disturbed)
         return;
     disturbance_describe(verdict->disturbance, result->disturbed, sizeof result->disturbed);
@@ -334,6 +230,12 @@ static void decide_on_result(const struct session *self, size_t at, struct job_r
 static void report_result(struct session *self, size_t at, struct job_result *result)
 {
     struct member *member = &self->members[at];
+    enum last_run last = classify_result(&result->verdict);
+    result->wall_ms = u64_max(result->wall_ms, result->verdict.late_ms); /* of an earlier job */
+    if (last == LAST_GOOD || last == LAST_BAD)
+        record_length(self, at, result->records);
+    result->length = member->length;
+    decide_on_result(self, at, result);
     result->fault = (struct verdict_fault){0};
     if (member->fault_ending && !is_reported_by(&member->fault_ending->fault, &result->verdict)) {
         result->fault = member->fault_ending->fault;
@@ -351,39 +253,6 @@ static void report_result(struct session *self, size_t at, struct job_result *re
     self->has_reported = true;
     self->plan.modules[at] = SESSION_OVER;
     self->callbacks->over(self->arg, at, result);
-}
-
-/* Reports a result, unless the member failed and must run again after its predecessors. */
-static void report_or_retry(struct session *self, size_t at, struct job_result *result)
-{
-    struct member *member = &self->members[at];
-    enum last_run last = classify_result(&result->verdict);
-    self->timed_out[member->suite_index] |= result->verdict.late_ms > 0;
-    result->wall_ms = u64_max(result->wall_ms, result->verdict.late_ms); /* of an earlier job */
-    if (last == LAST_GOOD || last == LAST_BAD)
-        record_duration(self, at, result->records, result->wall_ms);
-    result->length = get_length(self, at);
-    decide_on_result(self, at, result);
-    struct next_run next = result->next;
-    if (next.needs_predecessors)
-        report_run(self, at, result->wall_ms + 1,
-                   (struct repeats){.kinds = next.cause,
-                                    .failures = result->verdict.failures,
-                                    .failed_count = result->verdict.counts.failed +
-                                                    result->verdict.counts.errors});
-    if (next.act == NEXT_DEFER) {
-        return_module(self, at, true);
-        return;
-    }
-    if (next.act != NEXT_IN_ORDER) {
-        report_result(self, at, result);
-        return;
-    }
-    self->plan.modules[at] = SESSION_AGAIN;
-    member->held = mem_dup(result, sizeof *result);
-    verdict_move(&member->before, result->records);
-    result->cases = result->output.kept = (struct buf)BUF_INIT;
-    self->callbacks->waits(self->arg, at);
 }
 
 /* ---- cancelled modules ----------------------------------------------------------------------- */
@@ -411,21 +280,17 @@ static bool stop_if_unwanted(const struct session *self)
     return true;
 }
 
-/* Tells the shared process to skip cancelled members. The later members then lack predecessors. */
+/* Tells the shared process to skip cancelled members. */
 static void leave_out_unwanted(struct session *self)
 {
     size_t count = 0;
     owned_mem size_t *unwanted = mem_new_array(self->shared + 1, sizeof *unwanted);
     for (size_t i = 0; i < self->shared; i++) {
         size_t at = self->member_indexes[i];
-        if (at == self->count || self->plan.modules[at] != SESSION_SHARES)
-            continue;
-        if (self->members[at].is_unwanted)
+        if (self->plan.modules[at] == SESSION_SHARES && self->members[at].is_unwanted)
             unwanted[count++] = i;
-        else
-            self->members[at].lacks_predecessors |= count > 0 && !self->spec.asked.is_undivided;
     }
-    if (count > 0 && !self->spec.asked.is_undivided)
+    if (count > 0 && !self->spec.asked.is_undivided && session_tests_ms(self) >= self->whole_ms)
         job_leave_out(self->job, unwanted, count);
 }
 
@@ -446,7 +311,7 @@ static void on_alone_done(void *arg, struct job *job, struct job_result *result)
     if (member->saw_end) /* a hook that judges the whole suite has done so */
         result->fault = (struct verdict_fault){0};
     note_ending(member, keep_ending(self, result));
-    report_or_retry(self, self->current, result);
+    report_result(self, self->current, result);
     schedule_step(self);
 }
 
@@ -471,8 +336,6 @@ static void run_alone(struct session *self, size_t at)
         schedule_step(self);
         return;
     }
-    if (self->members[at].repeat_causes)
-        report_run(self, at, 0, (struct repeats){.kinds = self->members[at].repeat_causes});
     self->callbacks->turn(self->arg, at);
 }
 
@@ -499,16 +362,15 @@ static void on_shared_progress(void *arg, struct job *job, const struct job_coun
 
 /* A module has finished, but its result is held back. Announcing its turn keeps the evaluation's
  * leader from giving it to another node. */
-static void on_held(void *arg, struct job *job, size_t module, uint64_t took_ms)
+static void on_held(void *arg, struct job *job, size_t module)
 {
     struct session *self = arg;
     size_t at = self->member_indexes[module];
     if (self->plan.modules[at] != SESSION_SHARES)
         return;
     self->callbacks->turn(self->arg, at);
-    record_duration(self, at, job_module_verdict(job, module), took_ms);
-    report_run(self, at, took_ms + 1, (struct repeats){0});
-    self->callbacks->waits(self->arg, at);
+    record_length(self, at, job_module_verdict(job, module));
+    self->callbacks->waits(self->arg, at, 0);
 }
 
 static void on_passed(void *arg, struct job *job, size_t module, struct job_result *result)
@@ -516,50 +378,46 @@ static void on_passed(void *arg, struct job *job, size_t module, struct job_resu
     (void)job;
     struct session *self = arg;
     if (self->member_indexes[module] < self->count)
-        report_or_retry(self, self->member_indexes[module], result);
+        report_result(self, self->member_indexes[module], result);
 }
 
-static enum last_run classify_turn(const struct together *together, size_t module)
-{
-    const struct together_module *shared = &together->modules[module];
-    if (shared->state == TOGETHER_OVER)
-        return LAST_FAILED_SHARED;
-    if (shared->state < TOGETHER_BEGUN && together->now != module + 1)
-        return LAST_UNREACHED;
-    return shared->verdict.was_stopped ? LAST_SLOW : LAST_INTERRUPTED;
-}
-
-/* A module has no result from its shared process. Returns it to the caller, or keeps its verdict
- * for a run alone. */
+/* A module has no result from its shared process. Keeps its verdict for a run alone. */
 static void await_next_run(struct session *self, size_t module, const struct job_result *process)
 {
     size_t at = self->member_indexes[module];
     struct together_module *shared = &process->together->modules[module];
     bool is_over = shared->state == TOGETHER_OVER;
-    struct repeats repeats = {0};
-    if (is_over)
-        repeats = (struct repeats){.failures = verdict_digest_failures(&shared->verdict),
-                                   .failed_count = verdict_count_failures(&shared->verdict)};
-    shared->verdict.was_stopped =
-        process->end.struck == JOB_LIMIT_WALL && !self->together.is_patient;
-    struct next_run next =
-        decide_next(self, at,
-                    (struct module_runs){.last = classify_turn(process->together, module),
-                                         .is_tampered = shared->verdict.tampered != NULL});
-    repeats.kinds = next.cause;
-    report_run(self, at, is_over ? shared->us / 1000 + 1 : 0, repeats);
-    if (next.act == NEXT_DEFER) {
-        return_module(self, at, true);
-        return;
-    }
+    bool was_reached = shared->state >= TOGETHER_BEGUN || process->together->now == module + 1;
+    struct next_run next = decide_next(
+        self, at, (struct module_runs){.last = was_reached ? LAST_BAD_SHARED : LAST_UNREACHED});
     self->members[at].saw_end = process->records->ended && is_over;
     verdict_move(&self->members[at].before, &shared->verdict);
-    self->callbacks->waits(self->arg, at);
+    self->callbacks->waits(self->arg, at, next.cause);
 }
 
-/* After a shared process has ended, reports one of its modules, returns it to the caller, or keeps
- * its verdict for a run alone. */
-static void judge_shared_module(struct session *self, size_t module, const struct job *job,
+/* Whether a conftest.py has stopped pytest before any test, and may lie in another folder. In the
+ * default mode, a process of one module then reads only the files above that module. */
+static bool may_avoid_conftest(const struct session *self, const struct job_result *process)
+{
+    const struct job_spec *spec = &self->spec;
+    return spec->neighbours && spec->neighbours->have_failed && self->suite_count > 1 &&
+           !spec->asked.is_strict && !spec->asked.is_command && process->together->now == 0 &&
+           process->records->turns == 0 && process->together->over_count == 0;
+}
+
+/* Whether pytest has ended without an error, but has not begun a module that has tests. Its verdict
+ * does not list them yet, so it would count as empty. */
+static bool is_passed_over(const struct session *self, size_t module,
+                           const struct job_result *process)
+{
+    return !self->spec.given && !self->spec.asked.is_strict && process->records->ended &&
+           process->records->internal.len == 0 && process->together->now == 0 &&
+           process->together->modules[module].state == TOGETHER_COLLECTED;
+}
+
+/* After a shared process has ended, reports one of its modules, or keeps its verdict for a run
+ * alone. */
+static void judge_shared_module(struct session *self, size_t module, struct job *job,
                                 const struct job_result *process)
 {
     size_t at = self->member_indexes[module];
@@ -567,13 +425,20 @@ static void judge_shared_module(struct session *self, size_t module, const struc
     struct verdict *verdict = &shared->verdict;
     struct job_end end = {0};
     bool is_final = shared->state == TOGETHER_OVER && verdict_is_good(verdict);
-    if (has_timed_out(self, at))
-        capture_text(job_printed(job, module), &self->members[at].printed);
+    self->members[at].has_timed_out = process->together->now == module + 1 &&
+                                      process->end.struck == JOB_LIMIT_WALL &&
+                                      process->end.late_ms == 0;
+    if (may_avoid_conftest(self, process) || is_passed_over(self, module, process)) {
+        self->callbacks->waits(self->arg, at, 0);
+        return;
+    }
     if (runs_once(self, at)) {
         end = together_end(process->together, module, process->records, &process->end);
         is_final = shared->state == TOGETHER_OVER || !verdict_next(verdict, &end);
     }
     if (!is_final) {
+        if (runs_once(self, at))
+            capture_text(job_printed(job, module), &self->members[at].printed);
         await_next_run(self, module, process);
         return;
     }
@@ -581,8 +446,8 @@ static void judge_shared_module(struct session *self, size_t module, const struc
                                     end.struck == JOB_LIMIT_WALL ? end.used : shared->us / 1000,
                                 .cold_start = process->cold_start,
                                 .collect_ms = process->collect_ms};
-    job_judge(verdict, job_printed(job, module), &end, &result);
-    report_or_retry(self, at, &result);
+    job_judge_module(job, module, end, &result);
+    report_result(self, at, &result);
     job_result_fini(&result);
 }
 
@@ -591,23 +456,6 @@ static void end_shared(struct session *self, enum outcome outcome, const char *w
     for (size_t i = 0; i < self->shared; i++)
         if (self->plan.modules[self->member_indexes[i]] == SESSION_SHARES)
             end_without_run(self, self->member_indexes[i], outcome, why);
-}
-
-/* If the limit of one test has ended a shared process, no run in order includes that module any
- * more. Such a run starts over, because the later members still need their other predecessors. */
-static void note_timeout(struct session *self, const struct job_result *process)
-{
-    size_t now = process->together->now;
-    bool is_timeout = !self->spec.given && process->end.late_ms > 0 && now > 0;
-    for (size_t i = 0; is_timeout && i < self->suite_count; i++)
-        self->timed_out[i] |= self->suite[i] == self->paths[now - 1];
-    for (size_t at = 0; is_timeout && at < self->count; at++)
-        self->members[at].lacks_predecessors |= self->plan.modules[at] == SESSION_WAITS;
-    self->starts_over = is_timeout && self->order == SESSION_FROM_START;
-    if (self->starts_over) {
-        self->plan.deaths = 0;
-        self->plan.has_run = false;
-    }
 }
 
 static void on_shared_done(void *arg, struct job *job, struct job_result *result)
@@ -624,14 +472,15 @@ static void on_shared_done(void *arg, struct job *job, struct job_result *result
     } else {
         session_plan_shared(&self->plan, together, self->member_indexes,
                             result->verdict.exit_code >= 0);
-        note_timeout(self, result);
-        if (is_complete_run(self)) /* crashes never split up a complete run */
+        if (self->policy.is_complete_run) /* crashes never split up a complete run */
             self->plan.deaths = 0;
-        for (size_t i = 0; i < self->shared; i++)
-            if (self->member_indexes[i] < self->count &&
-                together->modules[i].state == TOGETHER_OVER)
-                record_duration(self, self->member_indexes[i], &together->modules[i].verdict,
-                                together->modules[i].us / 1000);
+        for (size_t i = 0; i < self->shared; i++) {
+            size_t at = self->member_indexes[i];
+            if (at == self->count || together->modules[i].state != TOGETHER_OVER)
+                continue;
+            self->members[at].was_completed = true;
+            record_length(self, at, &together->modules[i].verdict);
+        }
         for (size_t i = 0; i < self->shared; i++) {
             if (self->plan.modules[self->member_indexes[i]] != SESSION_ALONE)
                 continue;
@@ -642,48 +491,31 @@ static void on_shared_done(void *arg, struct job *job, struct job_result *result
     schedule_step(self);
 }
 
-/* Whether a listed member is a part of a divided file, which gets no second run. */
-static bool has_listed_part(const struct session *self)
+/* Starts one process for the modules that list_module() has listed. */
+static bool start_shared(struct session *self, struct err *err)
 {
-    for (size_t i = 0; i < self->shared; i++)
-        if (self->member_indexes[i] < self->count && is_divided(self, self->member_indexes[i]))
-            return true;
-    return false;
-}
-
-/* Starts one process for the modules that list_module() has listed. With `holds`, no result is
- * reported before it ends. */
-static bool start_shared(struct session *self, bool holds,
-                         void (*done)(void *arg, struct job *job, struct job_result *result),
-                         struct err *err)
-{
-    const struct job_callbacks callbacks = {.progress = on_shared_progress,
-                                            .turn = on_turn,
-                                            .held = on_held,
-                                            .passed = on_passed,
-                                            .timed_out = on_timed_out,
-                                            .done = done};
+    static const struct job_callbacks callbacks = {.progress = on_shared_progress,
+                                                   .turn = on_turn,
+                                                   .held = on_held,
+                                                   .passed = on_passed,
+                                                   .timed_out = on_timed_out,
+                                                   .done = on_shared_done};
     const struct job_asked *asked = &self->spec.asked;
-    bool has_divided = has_listed_part(self);
-    uint32_t usual_ms = (uint32_t)u64_max(mean_ms(self), self->unknown_ms / JOB_MODULE_FACTOR);
-    for (size_t i = 0; i < self->shared; i++)
-        self->times[i] = self->times[i] ? self->times[i] : usual_ms;
     self->together = (struct job_together){.modules = self->paths,
-                                           .known_ms = self->times,
                                            .slices = self->ranges,
                                            .module_count = self->shared,
                                            .most_ms = self->spec.limits.wall_ms,
-                                           .tells_failures = self->is_independent,
-                                           .is_patient = is_never_alone(self) ||
-                                                         asked->is_undivided || has_divided,
-                                           .holds = holds || has_divided};
+                                           .tells_failures = !self->policy.has_given_tests,
+                                           .holds = asked->is_strict || asked->is_undivided ||
+                                                    asked->fetch_count > 0 ||
+                                                    asked->coverage != JOB_COVERAGE_AS_SET};
     struct job_spec spec = self->spec;
     spec.kind = JOB_TOGETHER;
     spec.together = &self->together;
     spec.is_part = self->shared != self->suite_count;
     /* Normally only each module's turn has a wall-clock limit. A complete run may have any number
      * of turns, so its process gets a limit too. */
-    spec.limits.wall_ms *= is_complete_run(self) ? self->shared : 0;
+    spec.limits.wall_ms *= self->policy.is_complete_run ? self->shared : 0;
     spec.limits.cpu_ms *= self->shared + neighbours_are_imported(spec.neighbours);
     self->current = self->count;
     self->job = engine_start(self->engine, &spec, &callbacks, self, err);
@@ -694,36 +526,22 @@ static void list_module(struct session *self, size_t suite_index, size_t member)
 {
     self->member_indexes[self->shared] = member;
     self->paths[self->shared] = self->suite[suite_index];
-    self->ranges[self->shared] = self->slices[suite_index];
-    self->times[self->shared++] = self->known_ms[suite_index];
-}
-
-/* Lists the suite from its start through the last member in `state`, and at least its first `end`
- * modules. */
-static void list_from_start(struct session *self, enum session_state state, size_t end)
-{
-    size_t next = 0;
-    self->shared = 0;
-    for (size_t i = 0; i < self->count; i++) {
-        if (self->plan.modules[i] != state)
-            continue;
-        for (; next < self->members[i].suite_index; next++)
-            if (!self->timed_out[next])
-                list_module(self, next, self->count);
-        list_module(self, next++, i);
-        self->members[i].lacks_predecessors = false;
-    }
-    for (; next < end; next++)
-        if (!self->timed_out[next])
-            list_module(self, next, self->count);
+    self->ranges[self->shared++] = self->slices[suite_index];
 }
 
 /* Lists the members that are to share a process, as many as fit into one packet. The others wait
- * for the next process. */
+ * for the next process. Before an instructor's suite is divided, the completed modules run again
+ * first, so that a hang or a crash costs no points in the modules that need them. */
 static void list_own_modules(struct session *self)
 {
-    size_t bytes = 0;
+    size_t bytes = 0, first = 0;
     self->shared = 0;
+    while (self->plan.modules[first] != SESSION_SHARES)
+        first++;
+    if (self->policy.has_given_tests && !self->policy.is_complete_run && is_in_order(self, first))
+        for (size_t i = 0; i < first; i++)
+            if (self->members[i].was_completed)
+                list_module(self, i, self->count);
     for (size_t i = 0; i < self->count; i++) {
         if (self->plan.modules[i] != SESSION_SHARES)
             continue;
@@ -732,13 +550,13 @@ static void list_own_modules(struct session *self)
             self->plan.modules[i] = SESSION_WAITS;
             continue;
         }
-        self->members[i].lacks_predecessors = self->members[i].suite_index != self->shared;
         list_module(self, self->members[i].suite_index, i);
     }
 }
 
-/* Lists the members that are to share a process, and the other modules of their bond. */
-static void list_bond(struct session *self)
+/* Lists the members that are to share a process, and the other modules that must run with them:
+ * their bond, the whole suite, or else their predecessors. */
+static void list_with_others(struct session *self)
 {
     size_t at = 0;
     self->shared = 0;
@@ -746,81 +564,25 @@ static void list_bond(struct session *self)
         size_t member = self->count;
         if (at < self->count && self->members[at].suite_index == i)
             member = at++;
-        if (self->plan.modules[member] == SESSION_SHARES) {
-            self->members[member].lacks_predecessors = i != self->shared;
+        if (self->plan.modules[member] == SESSION_SHARES)
             list_module(self, i, member);
-        } else if (self->bond[i]) {
+        else if (self->bond ? self->bond[i] : self->spec.asked.is_undivided || at < self->count)
             list_module(self, i, self->count);
-        }
     }
-}
-
-/* Returns how many of the suite's first modules a run from its start must include. */
-static size_t count_required(const struct session *self)
-{
-    size_t end = self->spec.asked.is_undivided ? self->suite_count : 0;
-    while (self->bond && end > 0 && !self->bond[end - 1])
-        end--;
-    return end;
 }
 
 static void run_together(struct session *self)
 {
-    const struct job_asked *asked = &self->spec.asked;
     struct err err = ERR_INIT;
-    bool holds = asked->is_strict || asked->is_undivided || asked->fetch_count > 0 ||
-                 asked->coverage != JOB_COVERAGE_AS_SET;
-    if (!self->plan.is_undivided || (self->endings && !self->starts_over))
-        list_own_modules(self);
-    else if (self->bond && self->order != SESSION_FROM_START)
-        list_bond(self);
+    if (self->plan.is_undivided && !self->endings)
+        list_with_others(self);
     else
-        list_from_start(self, SESSION_SHARES, count_required(self));
-    self->is_sharing = start_shared(self, holds, on_shared_done, &err);
+        list_own_modules(self);
+    self->is_sharing = start_shared(self, &err);
     if (self->is_sharing)
         return;
     end_shared(self, OUTCOME_LOST, err.text);
     schedule_step(self);
-}
-
-/* ---- the project from its start -------------------------------------------------------------- */
-
-static void report_held_results(struct session *self)
-{
-    for (size_t i = 0; i < self->count; i++) {
-        if (self->plan.modules[i] != SESSION_AGAIN)
-            continue;
-        decide_on_result(self, i, self->members[i].held);
-        report_result(self, i, self->members[i].held);
-    }
-    schedule_step(self);
-}
-
-static void on_from_start_done(void *arg, struct job *job, struct job_result *result)
-{
-    struct session *self = arg;
-    struct ending *ending = keep_ending(self, result);
-    forget_job(self, job, &result->end);
-    for (size_t i = 0; i < self->shared; i++) {
-        struct together_module *shared = &result->together->modules[i];
-        if (self->plan.modules[self->member_indexes[i]] != SESSION_AGAIN || !shared->verdict.begun)
-            continue;
-        struct member *member = &self->members[self->member_indexes[i]];
-        shared->verdict.was_stopped = result->end.struck != JOB_LIMIT_NONE || result->end.lost;
-        verdict_join(&member->before, &shared->verdict, self->spec.asked.is_strict,
-                     &member->held->end);
-        job_judge_again(&member->before, member->held);
-        note_ending(member, ending);
-    }
-    report_held_results(self);
-}
-
-static void run_from_start(struct session *self)
-{
-    struct err err = ERR_INIT;
-    list_from_start(self, SESSION_AGAIN, 0);
-    if (!start_shared(self, true, on_from_start_done, &err))
-        report_held_results(self);
 }
 
 /* ---- the driver ------------------------------------------------------------------------------ */
@@ -837,9 +599,12 @@ static void release_unstarted(struct session *self)
 
 static void return_waiting_modules(struct session *self)
 {
-    for (size_t i = 0; i < self->count; i++)
-        if (self->plan.modules[i] == SESSION_WAITS)
-            return_module(self, i, false);
+    for (size_t i = 0; i < self->count; i++) {
+        if (self->plan.modules[i] != SESSION_WAITS)
+            continue;
+        self->plan.modules[i] = SESSION_OVER;
+        self->callbacks->left(self->arg, i);
+    }
     schedule_step(self);
 }
 
@@ -891,9 +656,6 @@ static void on_step(evutil_socket_t fd, short what, void *arg)
     case SESSION_RUN_ALONE:
         run_alone(self, next.module);
         break;
-    case SESSION_RUN_AGAIN:
-        run_from_start(self);
-        break;
     case SESSION_LEAVE:
         return_waiting_modules(self);
         break;
@@ -913,14 +675,6 @@ static bool fits_one_process(const struct session_spec *spec)
     return bytes <= SESSION_PATHS_BYTES;
 }
 
-static enum session_order choose_order(const struct session_spec *spec)
-{
-    if (spec->is_independent)
-        return SESSION_UNORDERED;
-    bool can_defer = (!spec->job->asked.is_undivided || spec->bond) && fits_one_process(spec);
-    return can_defer || spec->order >= SESSION_FROM_START ? spec->order : SESSION_ORDERS;
-}
-
 struct session *session_start(struct event_base *base, struct engine *engine,
                               const struct session_spec *spec,
                               const struct session_callbacks *callbacks, void *arg)
@@ -933,30 +687,27 @@ struct session *session_start(struct event_base *base, struct engine *engine,
         .callbacks = callbacks,
         .arg = arg,
         .suite = mem_new_array(suite, sizeof(char *)),
-        .known_ms = mem_dup(spec->known_ms, suite * sizeof *spec->known_ms),
         .slices = mem_new_array(suite, sizeof *self->slices),
-        .timed_out = mem_new_array(suite, sizeof *self->timed_out),
         .bond = spec->bond ? mem_dup(spec->bond, suite * sizeof *spec->bond) : NULL,
         .suite_count = suite,
-        .order = choose_order(spec),
-        .is_independent = spec->is_independent,
-        .counts_disturbed = spec->counts_disturbed,
+        .whole_ms = spec->whole_ms,
         .outlasts_failures = spec->outlasts_failures,
-        .may_skip_order = spec->may_skip_order,
-        .lengths = spec->lengths ? mem_dup(spec->lengths, suite * sizeof *spec->lengths) : NULL,
-        .counts_wall_start = spec->counts_wall_start,
-        .unknown_ms = spec->unknown_ms,
+        .policy = {.has_given_tests = spec->has_given_tests,
+                   .is_strict = spec->job->asked.is_strict,
+                   .is_independent = spec->is_independent,
+                   .is_complete_run = spec->job->given && spec->job->given->is_whole,
+                   .counts_disturbed = spec->counts_disturbed,
+                   .is_quiet = spec->job->is_quiet},
         .members = mem_new_array(count, sizeof *self->members),
         .count = count,
         .plan = {.modules = mem_new_array(count + 1, sizeof *self->plan.modules),
                  .count = count,
                  .has_neighbours = suite > 1 && neighbours_are_imported(spec->job->neighbours),
-                 .is_undivided =
-                     spec->job->asked.is_undivided || spec->order == SESSION_FROM_START},
+                 .is_undivided = spec->job->asked.is_undivided ||
+                                 (spec->is_from_start && fits_one_process(spec))},
         .started_ms = clock_mono_ms(),
         .member_indexes = mem_new_array(suite, sizeof *self->member_indexes),
         .paths = mem_new_array(suite, sizeof(char *)),
-        .times = mem_new_array(suite, sizeof *self->times),
         .ranges = mem_new_array(suite, sizeof *self->ranges),
     };
     self->plan.modules[count] = SESSION_OVER;
@@ -968,15 +719,9 @@ struct session *session_start(struct event_base *base, struct engine *engine,
     for (size_t i = 0; i < count; i++) {
         struct member *member = &self->members[i];
         *member = (struct member){.suite_index = spec->modules[i],
-                                  .may_pass_on = spec->may_pass_on && spec->may_pass_on[i],
-                                  .alike = spec->alike ? spec->alike[i] : 0,
-                                  .lacks_predecessors = spec->modules[i] > 0};
+                                  .may_pass_on = spec->may_pass_on && spec->may_pass_on[i]};
         verdict_init(&member->before, JOB_RUN, module_path(self, i));
         member->before.given = self->spec.given;
-        if (spec->repeat_causes && !self->bond && !runs_once(self, i))
-            member->repeat_causes = spec->repeat_causes[i];
-        if (member->repeat_causes)
-            self->plan.modules[i] = SESSION_ALONE;
     }
     self->step_event = event_new(base, -1, 0, on_step, self);
     schedule_step(self);
@@ -1003,20 +748,31 @@ uint32_t session_poll(struct session *self, bool is_wanted)
     self->is_wanted = is_wanted;
     for (size_t i = 0; i < self->count && self->plan.deaths < SESSION_DEATHS_MAX; i++)
         status.has_failure = status.has_failure || self->plan.modules[i] == SESSION_ALONE;
-    if (self->outlasts_failures && is_never_alone(self))
+    if (self->outlasts_failures)
         status.has_failure = false;
-    uint64_t start_ms = self->counts_wall_start ? self->start_wall_ms : self->start_ms;
+    uint64_t start_ms = self->policy.has_given_tests ? self->start_ms : self->start_wall_ms;
     uint64_t until_ms = self->yielded_ms ? self->yielded_ms : clock_mono_ms();
     struct session_age age = {.lasted_ms = until_ms - self->started_ms,
                               .start_ms = self->is_hurried ? 0 : start_ms,
                               .is_pressed =
                                   is_wanted || status.has_failure || status.is_half_exhausted,
                               .holds = self->together.holds};
-    if (!self->plan.is_undivided && !status.is_starting && session_plan_is_late(&age))
+    bool is_long = session_tests_ms(self) >= self->whole_ms;
+    if (is_long && self->job &&
+        !self->policy.is_quiet) /* its earlier modules have had their turn */
+        self->plan.is_undivided = self->spec.asked.is_undivided;
+    bool stays_whole = self->plan.is_undivided || !is_long;
+    if (!stays_whole && !status.is_starting && session_plan_is_late(&age))
         self->is_late = true;
     if (self->is_late && self->is_sharing)
         job_make_way(self->job);
     return self->start_ms;
+}
+
+uint64_t session_tests_ms(struct session *self)
+{
+    uint64_t ms = self->tests_ms + (self->job ? job_tests_ms(self->job) : 0);
+    return self->seen_ms = u64_max(self->seen_ms, ms);
 }
 
 void session_hurry(struct session *self) { self->is_hurried = true; }
@@ -1031,9 +787,6 @@ void session_free(struct session *self)
     for (size_t i = 0; i < self->count; i++) {
         verdict_fini(&self->members[i].before);
         buf_fini(&self->members[i].printed);
-        if (self->members[i].held)
-            job_result_fini(self->members[i].held);
-        free(self->members[i].held);
     }
     for (struct ending *next; self->endings; self->endings = next) {
         next = self->endings->next;
@@ -1046,14 +799,10 @@ void session_free(struct session *self)
     spec_fini(&self->spec);
     free(self->members);
     free(self->suite);
-    free(self->known_ms);
     free(self->plan.modules);
     free(self->member_indexes);
     free(self->paths);
-    free(self->times);
-    free(self->lengths);
     free(self->slices);
-    free(self->timed_out);
     free(self->bond);
     free(self->ranges);
     free(self);

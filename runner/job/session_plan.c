@@ -1,6 +1,5 @@
 /* Chooses the next process of a session. Waiting modules run together first, then the failed ones
- * alone, and last those that need the suite from its start (SESSION_AGAIN). A session that has used
- * up its time ("late") returns its waiting modules instead. */
+ * alone. A session that has used up its time ("late") returns its waiting modules instead. */
 #include "runner/job/session_plan.h"
 
 static size_t count_in_state(const struct session_plan *self, enum session_state state,
@@ -53,8 +52,6 @@ struct session_next session_plan_next(struct session_plan *self, bool is_late)
         self->modules[next.module] = SESSION_ALONE; /* only one, so the others can be returned */
     if (count_in_state(self, SESSION_ALONE, &next.module) > 0)
         next.act = SESSION_RUN_ALONE;
-    else if (count_in_state(self, SESSION_AGAIN, &next.module) > 0)
-        next.act = SESSION_RUN_AGAIN;
     return next;
 }
 

@@ -6,12 +6,10 @@
  *     SHARES -> OVER    it passed
  *     SHARES -> WAITS   the process ended before reaching it
  *     SHARES -> ALONE   it did not pass, or it ended the process
- *     ALONE  -> AGAIN   it failed again, and earlier modules of the suite had not run before it
- *     ALONE, AGAIN -> OVER
+ *     ALONE  -> OVER
  *
- * One more process runs the suite from its start for all modules in AGAIN. In a strict session
- * ALONE is no second run: it only runs the tests after one that crashed, or a module that has not
- * run yet. */
+ * Where a module runs only once (next_run.h), ALONE is no second run: it only runs the tests after
+ * one that crashed, or a module that has not run yet. */
 #ifndef RUNNER_JOB_SESSION_PLAN_H
 #define RUNNER_JOB_SESSION_PLAN_H
 
@@ -24,14 +22,12 @@ enum session_state {
     SESSION_WAITS,
     SESSION_SHARES,
     SESSION_ALONE, /* it runs in a process of its own, or is about to */
-    SESSION_AGAIN,
     SESSION_OVER,
 };
 
 enum session_act {
     SESSION_RUN_TOGETHER, /* run all modules in SESSION_SHARES in one process */
     SESSION_RUN_ALONE,    /* run `session_next.module` alone */
-    SESSION_RUN_AGAIN,    /* run the suite up to the last module in SESSION_AGAIN */
     SESSION_LEAVE,        /* return the waiting modules to the caller */
     SESSION_END,
 };

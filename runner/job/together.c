@@ -91,12 +91,10 @@ static bool apply_stage(struct together *self, struct verdict *process, const st
         uint64_t us = record->stage.duration_us < DAY_US ? record->stage.duration_us : DAY_US;
         self->is_sharing = record->stage.what == RECORD_SHARING;
         self->shared_us += us;
-        self->shared_now_us += us;
         if (self->now > 0)
             self->modules[self->now - 1].verdict.shared_us += us;
         return false;
     }
-    self->shared_now_us = 0;
     if (record->stage.what == RECORD_NOBODY) {
         self->turns++;
         self->now = 0;
@@ -123,14 +121,26 @@ static bool apply_stage(struct together *self, struct verdict *process, const st
     return false;
 }
 
+static enum job_limit limit_of_flags(uint64_t flags)
+{
+    return flags & RECORD_FLAG_MET_PROCESSES ? JOB_LIMIT_PROCESSES
+           : flags & RECORD_FLAG_MET_FILE    ? JOB_LIMIT_FILE
+           : flags & RECORD_FLAG_MET_TMP     ? JOB_LIMIT_TMP
+           : flags & RECORD_FLAG_MET_INODES  ? JOB_LIMIT_INODES
+                                             : JOB_LIMIT_NONE;
+}
+
 static bool forward_to_module(struct together *self, struct verdict *process,
                               const struct record *record)
 {
     if (self->now == 0)
         return mark_tampered(process, "a test that belongs to no module");
-    struct verdict *verdict = &self->modules[self->now - 1].verdict;
+    struct together_module *module = &self->modules[self->now - 1];
+    struct verdict *verdict = &module->verdict;
     size_t before = held_bytes(verdict);
     bool is_failure = record->kind == RECORD_PHASE && record->phase.outcome == RECORD_FAILED;
+    if (is_failure && module->met == JOB_LIMIT_NONE)
+        module->met = limit_of_flags(record->phase.flags);
     verdict->has_no_room = self->bytes >= TOGETHER_BYTES / 4 * (is_failure ? 3 : 2);
     verdict->report_bytes = process->report_bytes;
     bool has_finished = verdict_take_record(verdict, record);
@@ -179,6 +189,9 @@ bool together_take(struct together *self, struct verdict *process, const struct 
             if (self->now == 0 || self->now == i + 1)
                 verdict_take_record(&self->modules[i].verdict, record);
         return false;
+    case RECORD_NEIGHBOUR: /* each import has a time limit of its own */
+        self->turns++;
+        break;
     case RECORD_BEGIN:
     case RECORD_INTERNAL:
     case RECORD_MISMATCH:
@@ -188,7 +201,6 @@ bool together_take(struct together *self, struct verdict *process, const struct 
     case RECORD_COVERED:
     case RECORD_CHECKED:
     case RECORD_TIMEOUT:
-    case RECORD_NEIGHBOUR:
     case RECORD_IMPORTING:
     case RECORD_KINDS:
         break;

@@ -23,7 +23,9 @@ enum together_state {
 struct together_module {
     struct verdict verdict;
     enum together_state state;
-    uint64_t us; /* its duration as the process reports it, once it is over */
+    uint64_t us;             /* its duration as the process reports it, once it is over */
+    enum job_limit met;      /* the first limit that it met, as in struct job_end */
+    bool has_foreign_record; /* another process sent a record in its turn */
 };
 
 struct together {
@@ -31,15 +33,14 @@ struct together {
     size_t count;
     size_t *over; /* the indexes of finished modules, in order of finishing */
     size_t over_count;
-    size_t reported_count;  /* how many of `over` the job has reported */
-    size_t now;             /* the 1-based number of the module whose turn it is; 0 for none */
-    size_t bytes;           /* the memory taken by the ids and texts of all modules */
-    unsigned turns;         /* the number of turns that have begun */
-    bool leaves;            /* the process has announced that it starts no more modules */
-    bool has_failure;       /* a finished module did not pass */
-    bool is_sharing;        /* a fixture that outlives its module is being set up or torn down */
-    uint64_t shared_us;     /* the time of such fixtures, as the process reports it */
-    uint64_t shared_now_us; /* the part of `shared_us` in the current turn */
+    size_t reported_count; /* how many of `over` the job has reported */
+    size_t now;            /* the 1-based number of the module whose turn it is; 0 for none */
+    size_t bytes;          /* the memory taken by the ids and texts of all modules */
+    unsigned turns;        /* the number of turns that have begun */
+    bool leaves;           /* the process has announced that it starts no more modules */
+    bool has_failure;      /* a finished module did not pass */
+    bool is_sharing;       /* a fixture that outlives its module is being set up or torn down */
+    uint64_t shared_us;    /* the time of such fixtures, as the process reports it */
     /* job_together.c, which has a clock, maintains these three: */
     uint64_t sharing_ms; /* when `is_sharing` was first seen; else 0 */
     uint64_t first_ms;   /* the time until the first test began; 0 before that */

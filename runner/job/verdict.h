@@ -146,7 +146,6 @@ struct verdict {
     bool is_mismatch; /* `internal` is a failure of the harness, which is the fault of the mesh */
     bool is_counted; /* the collection came to its end */
     bool ended;
-    bool was_stopped; /* for the sake of other modules: the test that ran has not failed */
     int64_t exit_status; /* pytest's, once ended */
     struct verdict_case *cases;
     size_t case_count;
@@ -253,13 +252,6 @@ bool verdict_is_good(const struct verdict *self);
 /* Returns a digest of the ids of its failed tests and collectors, in any order; never 0. */
 uint32_t verdict_digest_failures(const struct verdict *self);
 
-/* Likewise with their messages, apart from addresses and temporary paths; 0 if the run did not come
- * to its end. */
-uint32_t verdict_digest_causes(const struct verdict *self);
-
-/* Returns the number of its failed tests and collectors. */
-uint32_t verdict_count_failures(const struct verdict *self);
-
 /* Returns `run_length.own_ms` of its tests; never 0. */
 uint32_t verdict_own_ms(const struct verdict *self);
 
@@ -270,15 +262,13 @@ void verdict_take_fault(struct verdict *self, struct job_end *end, const char *o
                         struct verdict_fault *out);
 
 /* Makes `self`, which ended as `end` says, the verdict of two runs of a module. `together` is the
- * run among other modules, and is used up. `self` may have been concluded, and is to be again.
+ * run among other modules, and is used up.
  *
- * A pass replaces a failure, and a failure replaces a skip or an expected failure; if `is_strict`,
- * a failure in `together` stands. Of two failures the one with more credit counts. Where the runs
- * collected different tests, the run with the larger share of passes gives the list, and the
- * failures that only the other run has are added. `end` then says no more than what still explains
- * something. */
-void verdict_join(struct verdict *self, struct verdict *together, bool is_strict,
-                  struct job_end *end);
+ * A pass replaces a failure, and a failure replaces a skip or an expected failure. Of two failures
+ * the one with more credit counts. Where the runs collected different tests, the run with the
+ * larger share of passes gives the list, and the failures that only the other run has are added.
+ * `end` then says no more than what still explains something. */
+void verdict_join(struct verdict *self, struct verdict *together, struct job_end *end);
 
 /* What the module comes to. */
 struct verdict_result {

@@ -2,12 +2,11 @@
  * modules, and one alone.
  *
  * The runs may have collected different tests, so one is chosen as the *base* that supplies the
- * list. Tests are matched by id, and each gets the better of its two outcomes; in strict mode the
- * failures of the shared run stand. Failures that only the other run has are added, so that a test
- * cannot escape by disappearing. A *problem* is a failure or skip during collection. */
+ * list. Tests are matched by id, and each gets the better of its two outcomes. Failures that only
+ * the other run has are added, so that a test cannot escape by disappearing. A *problem* is a
+ * failure or skip during collection. */
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
-#include "proto/base/repeats.h"
 #include "runner/job/verdict_case.h"
 #include "runner/job/verdict_problem.h"
 
@@ -16,10 +15,10 @@
 /* The outcome of a test in one run. Of two runs, the higher rank counts. */
 enum rank { RANK_UNKNOWN, RANK_SKIPPED, RANK_FAILED, RANK_PASSED };
 
-static enum rank rank_test(const struct verdict *self, const struct verdict_case *test)
+static enum rank rank_test(const struct verdict_case *test)
 {
     if (!verdict_case_is_complete(test))
-        return test->begun && !self->was_stopped ? RANK_FAILED : RANK_UNKNOWN;
+        return test->begun ? RANK_FAILED : RANK_UNKNOWN;
     if (test->is_missed)
         return RANK_UNKNOWN;
     if (test->worst >= CASE_FAILED)
@@ -39,7 +38,7 @@ static bool has_only_good_tests(const struct verdict *self)
 {
     for (size_t i = 0; i < self->case_count; i++) {
         const struct verdict_case *test = &self->cases[i];
-        enum rank rank = rank_test(self, test);
+        enum rank rank = rank_test(test);
         if (!test->removed && rank != RANK_PASSED && rank != RANK_SKIPPED)
             return false;
     }
@@ -51,56 +50,18 @@ bool verdict_is_good(const struct verdict *self)
     return self->ended && !self->tampered && self->internal.len == 0 && has_only_good_tests(self);
 }
 
-/* Returns the sum of `weigh` over its failed tests and collectors. A message may be NULL. */
-static uint64_t sum_failures(const struct verdict *self,
-                             uint64_t (*weigh)(const char *id, const char *message))
+uint32_t verdict_digest_failures(const struct verdict *self)
 {
     uint64_t sum = 0;
     for (size_t i = 0; i < self->case_count; i++) {
         const struct verdict_case *test = &self->cases[i];
-        if (!test->removed && rank_test(self, test) == RANK_FAILED)
-            sum += weigh(test->id, test->texts[CASE_MESSAGE]);
+        if (!test->removed && rank_test(test) == RANK_FAILED)
+            sum += hash_u64(test->id, strlen(test->id));
     }
     for (size_t i = 0; i < self->problem_count; i++)
         if (self->problems[i].failed)
-            sum += weigh(self->problems[i].id, self->problems[i].message);
-    return sum;
-}
-
-static uint64_t count_one(const char *id, const char *message)
-{
-    (void)id;
-    (void)message;
-    return 1;
-}
-
-static uint64_t hash_id(const char *id, const char *message)
-{
-    (void)message;
-    return hash_u64(id, strlen(id));
-}
-
-static uint64_t hash_cause(const char *id, const char *message)
-{
-    owned_buf text = BUF_INIT;
-    buf_printf(&text, "%s\n", id);
-    repeats_put_stable(message ? message : "", &text);
-    return hash_u64(text.data, text.len);
-}
-
-uint32_t verdict_count_failures(const struct verdict *self)
-{
-    return (uint32_t)sum_failures(self, count_one);
-}
-
-uint32_t verdict_digest_failures(const struct verdict *self)
-{
-    return (uint32_t)sum_failures(self, hash_id) | 1;
-}
-
-uint32_t verdict_digest_causes(const struct verdict *self)
-{
-    return self->ended ? (uint32_t)sum_failures(self, hash_cause) | 1 : 0;
+            sum += hash_u64(self->problems[i].id, strlen(self->problems[i].id));
+    return (uint32_t)sum | 1;
 }
 
 /* ---- the tests of a run ---------------------------------------------------------------------- */
@@ -140,7 +101,7 @@ static struct run index_run(struct verdict *verdict, enum case_only only)
         struct verdict_case *test = &verdict->cases[i];
         if (test->removed)
             continue;
-        enum rank rank = rank_test(verdict, test);
+        enum rank rank = rank_test(test);
         run.list[run.count++] = (struct entry){.test = test, .rank = rank};
         run.passed += rank == RANK_PASSED;
         run.failed += rank == RANK_FAILED;
@@ -158,13 +119,11 @@ static bool have_same_tests(const struct run *a, const struct run *b)
 }
 
 /* Whether the shared run supplies the list of tests. If the lists differ, the run with the higher
- * share of passes does, except that strict mode prefers a shared run that finished. */
-static bool is_shared_run_base(const struct run *together, const struct run *alone, bool is_strict)
+ * share of passes does. */
+static bool is_shared_run_base(const struct run *together, const struct run *alone)
 {
     if (together->passed + together->failed == 0 || have_same_tests(together, alone))
         return false;
-    if (is_strict && together->verdict->ended)
-        return true;
     uint64_t all = together->count + together->problems;
     uint64_t all_alone = alone->count + alone->problems;
     uint64_t share = together->passed * (all_alone ? all_alone : 1);
@@ -208,9 +167,8 @@ static void merge_visibility(struct record_credit *a, struct record_credit *b)
     a->visibility = b->visibility = a->visibility > b->visibility ? a->visibility : b->visibility;
 }
 
-/* Merges the tests that both runs have into `base`. `strict` is the run whose failures stand, or
- * NULL. */
-static void join_matches(struct run *base, struct run *other, const struct run *strict)
+/* Merges the tests that both runs have into `base`. */
+static void join_matches(struct run *base, struct run *other)
 {
     size_t at = 0;
     for (size_t i = 0; i < base->count; i++) {
@@ -222,11 +180,9 @@ static void join_matches(struct run *base, struct run *other, const struct run *
         struct entry *theirs = &other->list[at++];
         mine->is_matched = theirs->is_matched = true;
         merge_visibility(&mine->test->told, &theirs->test->told);
-        if (strict == base && mine->rank == RANK_FAILED)
-            continue;
         if (theirs->rank == RANK_PASSED && mine->rank == RANK_FAILED)
             theirs->test->only = other->only;
-        if (is_better(theirs, mine) || (strict == other && theirs->rank == RANK_FAILED))
+        if (is_better(theirs, mine))
             swap_tests(mine, theirs);
         else if (mine->rank == RANK_PASSED && theirs->rank == RANK_FAILED)
             mine->test->only = base->only;
@@ -278,7 +234,7 @@ static bool has_result_below(const struct verdict *self, const char *collector)
 {
     for (size_t i = 0; i < self->case_count; i++) {
         const struct verdict_case *test = &self->cases[i];
-        if (!test->removed && rank_test(self, test) >= RANK_FAILED &&
+        if (!test->removed && rank_test(test) >= RANK_FAILED &&
             strncmp(test->id, collector, strlen(collector)) == 0)
             return true;
     }
@@ -296,14 +252,14 @@ static struct verdict_problem *find_or_add_problem(struct verdict *self, const c
     return &self->problems[self->problem_count++];
 }
 
-/* Takes over the collection failures of `other`, unless `self` has its own. Without `keeps_all`,
- * one is dropped if `self` has a pass or a failure below that collector. */
-static void add_problems(struct verdict *self, struct verdict *other, bool keeps_all)
+/* Takes over the collection failures of `other`, unless `self` has its own. One is dropped if
+ * `self` has a pass or a failure below that collector. */
+static void add_problems(struct verdict *self, struct verdict *other)
 {
     bool has_own = count_problems(self) > 0;
     for (size_t i = 0; !has_own && i < other->problem_count; i++) {
         struct verdict_problem *theirs = &other->problems[i];
-        if (!theirs->failed || (!keeps_all && has_result_below(self, theirs->id)))
+        if (!theirs->failed || has_result_below(self, theirs->id))
             continue;
         struct verdict_problem *mine = find_or_add_problem(self, theirs->id);
         struct verdict_problem kept = *mine;
@@ -338,21 +294,20 @@ static void clear_harmless_end(struct verdict *self, struct job_end *end)
     self->exit_status = 0;
 }
 
-void verdict_join(struct verdict *self, struct verdict *together, bool is_strict,
-                  struct job_end *end)
+void verdict_join(struct verdict *self, struct verdict *together, struct job_end *end)
 {
     if (self->tampered || together->tampered || end->foreign_record || end->cancelled ||
         end->lost || end->setup_failed)
         return;
     struct run alone = index_run(self, CASE_ONLY_ALONE);
     struct run shared = index_run(together, CASE_ONLY_TOGETHER);
-    bool is_swapped = is_shared_run_base(&shared, &alone, is_strict);
+    bool is_swapped = is_shared_run_base(&shared, &alone);
     struct run *base = is_swapped ? &shared : &alone;
     struct run *other = is_swapped ? &alone : &shared;
-    join_matches(base, other, is_strict ? &shared : NULL);
+    join_matches(base, other);
     mark_unmatched(base, other);
     match_failures(base, other);
-    add_problems(base->verdict, other->verdict, is_strict && !is_swapped);
+    add_problems(base->verdict, other->verdict);
     add_failures(base, other);
     if (is_swapped) {
         struct verdict kept = *self;

@@ -270,6 +270,33 @@ static void judge_counts(const struct verdict *self, struct verdict_result *out)
             out->deselected ? "all tests are deselected" : "it contains no test functions");
 }
 
+static void print_section(const char *rule, const char *title, const char *text, struct buf *out)
+{
+    if (text && *text)
+        buf_printf(out, "%s %s %s\n%s%s", rule, title, rule, text,
+                   str_ends_with(text, "\n") ? "" : "\n");
+}
+
+void verdict_print_failures(const struct verdict *self, struct buf *out)
+{
+    static const char *const heavy = "__________", *const light = "----------";
+    for (size_t i = 0; i < self->problem_count; i++)
+        if (self->problems[i].failed)
+            print_section(heavy, self->problems[i].id, self->problems[i].longrepr, out);
+    for (size_t i = 0; i < self->case_count; i++) {
+        const struct verdict_case *test = &self->cases[i];
+        if (!failure_of(test))
+            continue;
+        const char *longrepr = test->texts[CASE_LONGREPR];
+        print_section(heavy, test->id, longrepr ? longrepr : failure_of(test), out);
+        if (test->other >= CASE_FAILED)
+            print_section(heavy, test->id, test->texts[CASE_OTHER_LONGREPR], out);
+        print_section(light, "Captured stdout", test->texts[CASE_OUT], out);
+        print_section(light, "Captured stderr", test->texts[CASE_ERR], out);
+        print_section(light, "Captured log", test->texts[CASE_LOG], out);
+    }
+}
+
 /* Why a test that was collected has no outcome. */
 static const char *why_unreported(const struct verdict *self, const struct verdict_case *test,
                                   const struct verdict_result *out)

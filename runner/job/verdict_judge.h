@@ -10,4 +10,8 @@
 bool verdict_judge_end(const struct verdict *self, const struct job_end *end,
                        struct verdict_result *out);
 
+/* Appends the tracebacks and the captured output of the failures, much as pytest prints them at the
+ * end of its process. */
+void verdict_print_failures(const struct verdict *self, struct buf *out);
+
 #endif

@@ -180,11 +180,18 @@ static void put_asked(msgpack_packer *packer, const struct job_asked *asked)
     put_key_count(packer, "secrets_len", asked->secrets_len);
 }
 
-static const char *name_neighbours(const struct neighbours *neighbours)
+static void put_neighbours(msgpack_packer *packer, const struct neighbours *neighbours)
 {
-    if (!neighbours)
-        return "";
-    return neighbours->have_failed ? "failed" : neighbours->are_unwanted ? "none" : "all";
+    size_t count = neighbours ? neighbours->fatal_count : 0;
+    put_key_text(packer, "neighbours",
+                 !neighbours                ? ""
+                 : neighbours->are_unwanted ? "none"
+                 : neighbours->have_failed  ? "failed"
+                                            : "all");
+    put_text(packer, "fatal");
+    msgpack_pack_array(packer, count);
+    for (size_t i = 0; i < count; i++)
+        put_text(packer, neighbours->fatal[i]);
 }
 
 /* A program that is given as text; nil for all other jobs. */
@@ -205,7 +212,7 @@ void wire_encode_job(const struct wire_job *job, struct buf *out)
     const struct job_spec *spec = job->spec;
     msgpack_packer packer;
     msgpack_packer_init(&packer, out, append);
-    msgpack_pack_map(&packer, 25);
+    msgpack_pack_map(&packer, 26);
     put_key_texts(&packer, "pythons", job->pythons, job->python_word_count);
     put_key_count(&packer, "id", job->id);
     put_key_text(&packer, "kind", kind_name(spec->kind));
@@ -227,7 +234,7 @@ void wire_encode_job(const struct wire_job *job, struct buf *out)
     put_key_count(&packer, "replayed", job->replayed);
     put_key_texts(&packer, "absent", spec->absent, spec->absent_count);
     put_asked(&packer, &spec->asked);
-    put_key_text(&packer, "neighbours", name_neighbours(spec->neighbours));
+    put_neighbours(&packer, spec->neighbours);
     put_key_count(&packer, "cgroups", job->cgroup_count);
     put_key_text(&packer, "temp", job->temp_dir ? job->temp_dir : "");
     put_limits(&packer, job);

@@ -43,6 +43,8 @@ SELECTORS = ("def pytest_collection_modifyitems(items):\n",
              "def pytest_collection_modifyitems(items):\n    yield\n",
              "def pytest_collection_finish(session):\n    items = session.items\n")
 TOPS = ("", "pytest.importorskip('not_there')\n", "1 / 0\n", "state.seen.append(0)\n")
+TO_THE_END = ("--maxfail=0", "--continue-on-collection-errors")
+XDIST = ("-p", "xdist.plugin", "-n2", "--dist=loadfile")  # where plugins are not loaded automatically
 IMPORTS = "import os, warnings\nimport pytest\nimport state\n\n"
 # Writes down each report, here; on the mesh its file is thrown away with the sandbox.
 WITNESS = """import json
@@ -72,8 +74,7 @@ class Suite:
         self.dice = dice = random.Random(seed)
         self.may_end = dice.random() < 0.25
         self.files = {"pytest.ini": "[pytest]\nmarkers = slow\npythonpath = .\n", "state.py": "seen = []\n",
-                      "witness.py": WITNESS, "spoil.py": "import state\n\nstate.seen.append(1)\n",
-                      "tail.py": "def test_tail():\n    pass\n"}
+                      "witness.py": WITNESS, "tail.py": "def test_tail():\n    pass\n"}
         fixtures: dict[str, list[str]] = {folder: [] for folder in FOLDERS}
         for folder in FOLDERS:
             self.files[folder + "__init__.py" if folder else "README"] = ""
@@ -160,11 +161,29 @@ class PersonalSuite(IndependentSuite):
             f"def test_needs_{number}():\n    {action}\n" for number, action in enumerate(self.dice.sample(NEEDS, 4)))
 
 
+def with_import_effects(files: dict[str, str], seed: int) -> dict[str, str]:
+    """Gives each test module a test whose outcome depends on the imports of the others, but not on their tests."""
+    dice, files = random.Random(f"imports {seed}"), {**files, "state.py": files["state.py"] + "imported = []\n"}
+    modules = [path for path in files if "test_m" in path]
+    for path in modules:
+        other = dice.choice(modules)
+        top = dice.choice(("", "", "import unittest.mock\n", "assert len(state.imported) != 2\n"))
+        check = dice.choice((f"assert {other!r} in state.imported", f"assert state.imported[-1] != {other!r}",
+                             "import unittest; unittest.mock"))
+        files[path] += f"state.imported.append({path!r})\n{top}def test_imports():\n    {check}\n"
+    return files
+
+
 def observe(folder: pathlib.Path, *words: str, run: Callable[..., Done] = run) -> tuple[Done, list[Report]]:
     file = folder / "reports.jsonl"
     file.write_text("")
     done = run(folder, "-p", "witness", "-p", "no:cacheprovider", *words, PYTHONDONTWRITEBYTECODE="1")
     return done, [tuple(json.loads(line)) for line in file.read_text().splitlines()]
+
+
+def has_reached_the_end(done: Done) -> bool:
+    """pytest may also have stopped early, or have failed outside of the tests."""
+    return done.returncode in (0, 1, 5) and bool(re.search(r" in [0-9.]+s", done.stdout))
 
 
 def outcomes(reports: list[Report]) -> set[Report]:

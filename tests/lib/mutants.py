@@ -23,7 +23,7 @@ class Mutant(NamedTuple):
 MUTANTS = [
     Mutant("name-clash-by-path", "runner/describe/describe_places.py",
            "os.path.splitext(os.path.basename(top))[0]", "os.path.splitext(top)[0]",
-           UPLOADS, 47, "if upload.is_strict else caveats"),
+           UPLOADS, 26, "found == expected"),
     Mutant("collects-outside-the-paths", "runner/harness/chosen.py",
            "None if self.includes(place) or (self.keeps_folders and os.path.isdir(place)) else True", "None",
            UPLOADS, 116, "assert sent.returncode != 5"),
@@ -35,7 +35,7 @@ MUTANTS = [
            UPLOADS, 135, "assert (sent.returncode == 0) == is_green"),
     Mutant("dist-no-ignored", "node/eval/project.c",
            "fits && (is_asked || own->is_undivided)", "fits && own->is_undivided",
-           UPLOADS, 141, "assert found == expected"),
+           UPLOADS, 280, "assert found == expected"),
     Mutant("no-second-node-after-a-failed-build", "node/prepare/stage_packages.c",
            "env->has_missing_from_index || env->has_failed_build", "env->has_missing_from_index",
            INSTALLS, 21, "wrong versions: s0a"),

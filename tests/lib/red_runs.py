@@ -6,14 +6,19 @@ import json
 import os
 import pathlib
 import pty
+import signal
 import subprocess
+import time
 from typing import Any, Iterator
 
+import processes
 import zips
 from front import Front
+from gate import Gate
 from mesh import Mesh
 from node import PROGRAM, Node, environment
 
+REPEATS = {"TESTMESH_NO_REPEAT": None}  # for a node that repeats after load
 # A handler that logs its exception and returns 500, as web frameworks do.
 LOGS = """import json, logging
 def handle():
@@ -42,13 +47,51 @@ class TestDrawer(unittest.TestCase):
 
 
 @contextlib.contextmanager
-def distant_runner(folder: pathlib.Path, slots: int = 1) -> Iterator[tuple[Node, Node]]:
+def distant_runner(folder: pathlib.Path, slots: int = 1, repeats: bool = False) -> Iterator[tuple[Node, Node]]:
     """Yields nginx and the only node with slots. nginx leads to another node."""
     with Mesh(folder / "mesh", 2, start=False) as mesh:
         mesh[0].options += ["--no-tests"]
         mesh[1].options += ["--slots", str(slots)]
+        if repeats:
+            mesh[1].env = REPEATS
         with Front(folder / "front", [mesh.start()[0].home]) as front:
             yield front, mesh[1]
+
+
+def find_dozers(node: Node, name: str = "dozes") -> set[int]:
+    """The node's processes that have given themselves this name."""
+    found = set()
+    for pid in processes.descendants(node.pid):
+        with contextlib.suppress(OSError):
+            if pathlib.Path(f"/proc/{pid}/comm").read_text() == name + "\n":
+                found.add(pid)
+    return found
+
+
+def freeze(node: Node, seconds: float) -> None:
+    """Stops the node and all its descendants for a while."""
+    stopped = [node.pid, *processes.descendants(node.pid)]
+    for number, wait_s in (signal.SIGSTOP, seconds), (signal.SIGCONT, 0):
+        for pid in stopped:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, number)
+        time.sleep(wait_s)
+
+
+class Disturbed:
+    """`module` has test_b(), whose first run fails with `message` after a pause of its node. A repeat passes."""
+
+    def __init__(self, message: str = "too slow") -> None:
+        self.gate = Gate()
+        self.module = (f"import os, time\ndef doze():\n    was_open = {self.gate.is_open}\n"
+                       "    with open('/proc/self/comm', 'w') as file: file.write('dozes')\n"
+                       f"    while not {self.gate.is_open}: time.sleep(0.05)\n    return was_open\n"
+                       f"def test_b(): assert doze(), {message!r}\n")
+
+    def pause(self, node: Node) -> None:
+        node.wait_until(lambda: find_dozers(node), "the test runs", pause=0.02)
+        freeze(node, 2)
+        self.gate.open(node)
 
 
 def apart(text: str) -> str:

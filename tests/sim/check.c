@@ -129,6 +129,35 @@ void check_begun(struct sim *self, const struct work *work)
         SOMETIMES(MODULE_TWICE);
 }
 
+void check_long(struct sim *self, const struct work *work)
+{
+    run_of(self, work->eval, work->p, WORK_CHORE)->may_be_divided = true;
+}
+
+/* I34: a module starts apart from its suite only for a reason that the rule names. A third attempt
+ * stands for the two losses that make a suspect. */
+void check_division(struct sim *self, const struct sim_node *node, const struct doc *doc,
+                    const struct work *work)
+{
+    const struct doc_plan *plan = doc_plan(doc, work->p);
+    bool has_reason = doc->req->search || doc->req->options.together.count > 0 ||
+                      plan->is_divided || plan->is_undivided || work->n > 2;
+    uint64_t recorded_ms = 0;
+    for (uint32_t m = 0; m < plan->module_count; m++) {
+        const struct doc_rec *rec = doc_result(doc, work->p, m);
+        has_reason |= (rec && !rec->real) || run_of(self, work->eval, work->p, m)->lost > 1;
+        recorded_ms += rec ? rec->length.own_ms : 0;
+    }
+    struct check_run *project = run_of(self, work->eval, work->p, WORK_CHORE);
+    project->may_be_divided |=
+        has_reason || recorded_ms >= REPEATS_WHOLE_MS || project->tests_ms >= REPEATS_WHOLE_MS;
+    if (work->divide_ms > 0 && work->follows_loss)
+        SOMETIMES(SUITE_RESTARTED);
+    if (work->divide_ms == 0 && !project->may_be_divided)
+        check_violation(self, "I34", "%s starts p%u m%u n%u of %" PRIu64 " apart from a short suite",
+                        node->label, work->p, work->m, work->n, work->eval);
+}
+
 /* Modules of one project that come in one step share a slot, in the plan's order. */
 static bool is_session(const struct sim_job *before, const struct sim_job *job)
 {
@@ -156,6 +185,7 @@ void check_started(struct sim *self, struct sim_node *node, const struct sim_job
 void check_ran(struct sim *self, uint64_t eval, const struct doc_rec *rec)
 {
     struct check *check = self->check;
+    run_of(self, eval, rec->p, WORK_CHORE)->tests_ms += rec->length.own_ms;
     if (run_of(self, eval, rec->p, rec->m)->finished++ == 0)
         self->progress_us = self->now_us;
     CHECK_ADD(check, ran, ran_count, ran_room,

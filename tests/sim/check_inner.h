@@ -22,6 +22,9 @@ struct check_run { /* one module */
     uint64_t eval;
     uint32_t p, m;
     unsigned begun, lost, finished;
+    /* With WORK_CHORE, of the whole project: */
+    bool may_be_divided;
+    uint64_t tests_ms; /* of all finished runs */
 };
 
 struct check_ran { /* one execution that came to its end */

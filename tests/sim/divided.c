@@ -23,6 +23,7 @@ void divided_plan(const struct sim_node *node, const struct doc *doc, struct doc
 {
     if (!doc || !doc->req || doc->req->options.dist != DOC_DIST_LOAD || doc->req->search)
         return;
+    plan->is_divided = true;
     size_t made = 0;
     for (size_t i = 0; i < plan->module_count; i++) {
         struct slices ranges[SLICES] = {SLICES_ALL};

@@ -186,8 +186,11 @@ static void end_preparation(struct world *self, struct node *node, struct mesh_e
         snprintf(names + m * NAME_BYTES, NAME_BYTES, "tests/test_%zu.py", m);
         modules[m] = (struct doc_module){.path = names + m * NAME_BYTES, .bytes = 100};
     }
-    struct doc_plan plan = {
-        .p = work->p, .ballot = work->ballot, .modules = modules, .module_count = count};
+    struct doc_plan plan = {.p = work->p,
+                            .ballot = work->ballot,
+                            .is_divided = true,
+                            .modules = modules,
+                            .module_count = count};
     struct delta delta = {.id = EVAL, .plans = &plan, .plan_count = 1};
     event.delta = known ? NULL : &delta;
     step_node(self, node, event);

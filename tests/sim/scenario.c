@@ -65,6 +65,8 @@ const struct scenario scenarios[] = {
     {"cancelled-without-replicas", 4, play_cancelled_without_replicas},
     {"least-loaded", 3, play_least_loaded},
     {"bond", 4, play_bond},
+    {"short-loss", 4, play_short_loss},
+    {"long-loss", 4, play_long_loss},
     {"long-suite", 4, play_long_suite},
     {"only-helpers", 3, play_only_helpers},
     {"slow-preparation", 4, play_slow_preparation},

@@ -120,6 +120,8 @@ void play_stopped(struct sim *sim);
 void play_retired(struct sim *sim);
 void play_least_loaded(struct sim *sim);
 void play_bond(struct sim *sim);
+void play_short_loss(struct sim *sim);
+void play_long_loss(struct sim *sim);
 void play_long_suite(struct sim *sim);
 void play_only_helpers(struct sim *sim);
 void play_slow_preparation(struct sim *sim);

@@ -181,6 +181,108 @@ void play_bond(struct sim *sim)
         scenario_end(sim);
 }
 
+/* ---- losses before and after a division ------------------------------------------------------ */
+
+struct suite_watch {
+    struct sim_eval *eval;
+    unsigned slots;            /* that have its modules */
+    unsigned node;             /* of the last such slot */
+    bool is_whole;             /* a module was handed out before the division */
+    const struct work *repeat; /* an attempt that follows a loss; or NULL */
+};
+
+static bool has_slot(struct sim *sim, void *arg)
+{
+    struct suite_watch *watch = arg;
+    *watch = (struct suite_watch){.eval = watch->eval};
+    for (unsigned n = 0; n < sim->node_count; n++) {
+        uint64_t slots = 0;
+        for (size_t i = 0; i < sim->nodes[n].job_count; i++) {
+            const struct sim_job *job = &sim->nodes[n].jobs[i];
+            if (job->work.eval != watch->eval->id || job->work.m == WORK_CHORE || !job->has_slot)
+                continue;
+            slots |= UINT64_C(1) << job->slot;
+            watch->node = n;
+            watch->is_whole |= job->work.divide_ms > 0;
+            watch->repeat = job->work.follows_loss ? &job->work : watch->repeat;
+        }
+        watch->slots += (unsigned)__builtin_popcountll(slots);
+    }
+    return watch->slots > 0;
+}
+
+/* Submits suites at n0 until the seed gives one at least four modules. */
+static struct suite_watch begin_suite(struct sim *sim, uint32_t each_ms)
+{
+    for (unsigned n = 0; n < sim->node_count; n++)
+        sim->nodes[n].slots = 2;
+    for (;;) {
+        scenario_wait(sim, 20 * SIM_S);
+        struct sim_eval *eval = load_make(sim, 1);
+        eval->hang_ms = each_ms;
+        load_submit(sim, eval, 0);
+        if (eval->req.projects[0].failure)
+            continue;
+        if (!scenario_until(sim, has_plan, eval, 60 * SIM_S, "the plan is known"))
+            return (struct suite_watch){0};
+        if (doc_plan(scenario_doc(sim, 0, eval), 0)->module_count >= 4)
+            return (struct suite_watch){.eval = eval};
+    }
+}
+
+static bool has_result_in_one_slot(struct sim *sim, void *arg)
+{
+    struct suite_watch *watch = arg;
+    if (has_slot(sim, watch) && watch->slots > 1)
+        check_violation(sim, "I34", "two slots run a short suite");
+    return watch->slots > 0 && has_first_result(sim, watch->eval);
+}
+
+static bool runs_again(struct sim *sim, void *arg)
+{
+    return has_slot(sim, arg) && ((struct suite_watch *)arg)->repeat;
+}
+
+/* A short suite loses its node after its first result, and with every second seed that is its
+ * leader. The rest begins again as one session, beside many idle slots (I34). */
+void play_short_loss(struct sim *sim)
+{
+    sim->unready = ~(1u << sim->options.seed % 2);
+    struct suite_watch watch = begin_suite(sim, 200);
+    sim->unready = 0;
+    if (!watch.eval ||
+        !scenario_until(sim, has_result_in_one_slot, &watch, 60 * SIM_S, "a module ends"))
+        return;
+    scenario_lose_node(sim, watch.node);
+    if (!scenario_until(sim, has_slot, &watch, 120 * SIM_S, "the suite begins again"))
+        return;
+    if (watch.slots > 1 || !watch.is_whole)
+        check_violation(sim, "I34", "a loss divides a short suite");
+    scenario_end(sim);
+}
+
+static bool has_two_slots(struct sim *sim, void *arg)
+{
+    return has_slot(sim, arg) && ((struct suite_watch *)arg)->slots > 1;
+}
+
+/* A long suite is divided, and stays so when it has lost a node (I34). */
+void play_long_loss(struct sim *sim)
+{
+    sim->unready = 1;
+    struct suite_watch watch = begin_suite(sim, 7000);
+    if (!watch.eval ||
+        !scenario_until(sim, has_two_slots, &watch, 6 * SIM_S, "the suite is divided"))
+        return;
+    scenario_lose_node(sim, watch.node);
+    sim->unready = 0;
+    if (!scenario_until(sim, runs_again, &watch, 120 * SIM_S, "the suite goes on"))
+        return;
+    if (watch.repeat->divide_ms > 0)
+        check_violation(sim, "I34", "a divided suite begins again");
+    scenario_end(sim);
+}
+
 /* ---- asking in vain -------------------------------------------------------------------------- */
 
 static bool counts_refusals(void *arg, struct sim *sim, unsigned from, unsigned to,

@@ -122,6 +122,20 @@ void session_leave_out(const struct sim_node *node, struct sim_job *job)
     job->has_slot = false;
 }
 
+static bool stays_whole(const struct sim *self, const struct sim_job *job)
+{
+    return self->now_us - job->session_us < job->work.divide_ms * SIM_MS;
+}
+
+static void report_if_long(struct sim *self, struct sim_node *node, struct sim_job job)
+{
+    if (job.work.divide_ms == 0 || stays_whole(self, &job))
+        return;
+    SOMETIMES(SUITE_LONG);
+    check_long(self, &job.work);
+    node_step(self, node, &(struct mesh_event){.kind = MESH_LONG, .work = job.work});
+}
+
 static void begin_module(struct sim *self, struct sim_node *node, struct sim_job *job)
 {
     struct work work = job->work;
@@ -149,9 +163,10 @@ static void begin_module(struct sim *self, struct sim_node *node, struct sim_job
 static void continue_session(struct sim *self, struct sim_node *node, const struct sim_job *last)
 {
     struct sim_job *next = find_next_module(node, last->slot, last->step);
-    bool is_old = next && self->now_us - next->began_us >= LIMIT_US;
+    bool may_end = next && !stays_whole(self, next);
+    bool is_old = may_end && self->now_us - next->began_us >= LIMIT_US;
     bool yields_slot = is_old && mesh_is_slot_wanted(node->mesh, last->slot);
-    bool is_over = yields_slot || (next && sim_chance(&node->rand, 50000));
+    bool is_over = yields_slot || (may_end && sim_chance(&node->rand, 50000));
     if (yields_slot)
         SOMETIMES(SESSION_MADE_WAY);
     else if (is_old)
@@ -190,8 +205,8 @@ void runner_start(struct sim *self, struct sim_node *node, const struct mesh_eff
     if (!job_is_same_tree(&ready->tree, &plan->tree))
         check_violation(self, "I19", "%s runs p%u of %" PRIu64 " from another commit's files",
                         node->label, job->work.p, job->work.eval);
-    if (job->work.order == WORK_ALONE)
-        SOMETIMES(DEFERRED_IN_VAIN);
+    check_division(self, node, doc, &job->work);
+    job->session_us = self->now_us;
     job->plan = plan->hash;
     divided_start(job, plan);
     job->python = ready->python;
@@ -206,15 +221,7 @@ void runner_start(struct sim *self, struct sim_node *node, const struct mesh_eff
 
 /* ---- ends ------------------------------------------------------------------------------------ */
 
-/* Simulated modules are quick, so a deferred one claims a time with which some suites are long. */
-static uint32_t draw_length_ms(const struct sim *self, const struct sim_job *job)
-{
-    return (uint32_t)(job_module_hash(self, &job->work) / 64 %
-                      (2 * (uint64_t)REPEATS_SHORT_SUITE_MS));
-}
-
-static void end_with_record(struct sim *self, struct sim_node *node, const struct sim_job *job,
-                            enum work_end end)
+static void end_with_record(struct sim *self, struct sim_node *node, const struct sim_job *job)
 {
     uint64_t sum = job_hash(self, node, &job->work);
     enum outcome outcome = draw_outcome(self, node, &job->work);
@@ -231,6 +238,7 @@ static void end_with_record(struct sim *self, struct sim_node *node, const struc
         .blame = outcome == OUTCOME_PASSED || outcome == OUTCOME_SKIPPED ? BLAME_NONE : BLAME_TESTS,
         .start_ms = node_wall_ms(self, node) - job_took_ms(self, job),
         .ms = job_took_ms(self, job),
+        .length.own_ms = job_took_ms(self, job),
         .tally = {.passed = outcome == OUTCOME_PASSED ? 1 + (uint32_t)(sum % 9) : 0,
                   .failed = outcome == OUTCOME_FAILED,
                   .errors = outcome == OUTCOME_ERROR || outcome == OUTCOME_TIMEOUT,
@@ -253,11 +261,10 @@ static void end_with_record(struct sim *self, struct sim_node *node, const struc
     disk_add_blob(&node->disk, &rec.cases);
     check_evidence_made(self, node, &rec.cases);
     check_ran(self, job->work.eval, &rec);
-    job_end(
-        self, node, job,
-        &(struct mesh_event){
-            .ending = {.end = end, .took_ms = end == WORK_DEFERRED ? draw_length_ms(self, job) : 0},
-            .delta = &(struct delta){.id = job->work.eval, .res = &rec, .res_count = 1}});
+    job_end(self, node, job,
+            &(struct mesh_event){
+                .ending = {.end = WORK_DONE},
+                .delta = &(struct delta){.id = job->work.eval, .res = &rec, .res_count = 1}});
 }
 
 static void kill_node(struct sim *self, struct sim_node *node)
@@ -294,7 +301,7 @@ static void finish_module(struct sim *self, struct sim_node *node, struct sim_jo
         job_end(self, node, &taken,
                 &(struct mesh_event){.ending = {.end = WORK_LOST, .blame = BLAME_TESTS}});
     } else {
-        end_with_record(self, node, &taken, WORK_DONE);
+        end_with_record(self, node, &taken);
     }
     continue_session(self, node, &taken);
 }
@@ -309,8 +316,8 @@ static void requeue_module(struct sim *self, struct sim_node *node, struct sim_j
     continue_session(self, node, &last);
 }
 
-/* The seed decides on the facts that only a real run could show. Half of the sessions take their
- * suite for a short one, and load disturbs a fifth of the attempts that fail. */
+/* The seed decides on the facts that only a real run could show. Half of the evaluations repeat as
+ * with an instructor's tests, and load disturbs a fifth of the attempts that fail. */
 static enum next_act decide_next(const struct sim *self, const struct sim_node *node,
                                  const struct sim_job *job)
 {
@@ -320,40 +327,18 @@ static enum next_act decide_next(const struct sim *self, const struct sim_node *
         return NEXT_COUNT;
     uint64_t chance = job_hash(self, node, work);
     enum outcome outcome = draw_outcome(self, node, work);
-    struct repeat_policy policy = {
-        .order = next_run_order(work->order, !doc->req->search && !doc_has_given_tests(doc->req)),
-        .is_never_alone = work->eval % 4 == 0,
-        .is_short_suite = job->step % 2 == 0,
-        .is_quiet = job->is_quiet || work->turn == WORK_SECOND};
+    struct repeat_policy policy = {.has_given_tests = work->eval % 2 == 0,
+                                   .is_strict = work->eval % 4 == 0,
+                                   .is_quiet = job->is_quiet || work->turn == WORK_SECOND};
     struct module_runs runs = {.last = LAST_GOOD,
-                               .is_part = slices_are_part(job->slices),
                                .has_timed_out = outcome == OUTCOME_TIMEOUT,
-                               .lacks_predecessors = work->m > 0 && !job->is_in_order,
                                .may_pass_on = work->turn == WORK_FIRST};
     if (outcome != OUTCOME_PASSED && outcome != OUTCOME_SKIPPED) {
         bool is_shared = shares_session(node, job) && !job->has_waited;
-        runs.last = is_shared && !next_run_is_once(&policy, &runs) ? LAST_FAILED_SHARED : LAST_BAD;
+        runs.last = is_shared && !next_run_is_once(&policy, &runs) ? LAST_BAD_SHARED : LAST_BAD;
         runs.disturbance = chance % 5 == 0 ? DISTURBANCE_LATE : DISTURBANCE_NONE;
     }
     return next_run_decide(&policy, &runs).act;
-}
-
-static void return_module(struct sim *self, struct sim_node *node, struct sim_job *job,
-                          enum next_act act)
-{
-    struct sim_job taken = job_take(node, job);
-    if (act == NEXT_ELSEWHERE) {
-        job_pass_on(self, node, &taken);
-    } else if (act == NEXT_KEEP) {
-        SOMETIMES(RESULT_KEPT_BACK);
-        end_with_record(self, node, &taken, WORK_DEFERRED);
-    } else {
-        SOMETIMES(MODULE_DEFERRED);
-        job_end(self, node, &taken,
-                &(struct mesh_event){
-                    .ending = {.end = WORK_DEFERRED, .took_ms = draw_length_ms(self, &taken)}});
-    }
-    continue_session(self, node, &taken);
 }
 
 static void end_run(struct sim *self, struct sim_node *node, struct sim_job *job)
@@ -364,17 +349,16 @@ static void end_run(struct sim *self, struct sim_node *node, struct sim_job *job
         finish_module(self, node, job);
         break;
     case NEXT_ALONE:
-    case NEXT_IN_ORDER:
     case NEXT_QUIET:
-        job->is_in_order |= act == NEXT_IN_ORDER;
         job->is_quiet |= act == NEXT_QUIET;
         requeue_module(self, node, job);
         break;
-    case NEXT_KEEP:
-    case NEXT_DEFER:
-    case NEXT_ELSEWHERE:
-        return_module(self, node, job, act);
+    case NEXT_ELSEWHERE: {
+        struct sim_job taken = job_take(node, job);
+        job_pass_on(self, node, &taken);
+        continue_session(self, node, &taken);
         break;
+    }
     }
 }
 
@@ -382,9 +366,11 @@ void session_event(struct sim *self, struct sim_node *node, struct sim_job *job,
                    const struct sim_event *event)
 {
     if (event->kind == SIM_PROGRESS) {
+        struct sim_job running = *job;
         node_step(
             self, node,
             &(struct mesh_event){.kind = MESH_PROGRESS, .work = job->work, .tally = {.passed = 1}});
+        report_if_long(self, node, running);
     } else if (job->is_stopped || job->kind == SIM_JOB_REFUSED) {
         struct sim_job taken = job_take(node, job);
         enum work_end end = taken.is_stopped ? WORK_CANCELLED : WORK_REFUSED;

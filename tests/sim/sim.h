@@ -156,11 +156,11 @@ struct sim_job {
     bool has_slot;
     bool is_starting; /* the first of a session */
     bool has_waited;  /* it did not pass, and runs again behind the others */
-    bool is_in_order; /* its session has run the suite from its start */
     bool is_quiet;    /* it has been repeated for load */
     bool is_stopped;
     uint64_t step; /* of the node, that began it */
     uint64_t began_us;
+    uint64_t session_us; /* when its session began */
     uint64_t plan; /* hash that the module counts in */
     struct slices slices;
     uint32_t tests; /* of its whole file */
@@ -487,6 +487,9 @@ void check_holds(struct sim *self, const struct sim_node *node, const struct has
 /* It was given a slot, or needs none; and: a module's tests begin. */
 void check_started(struct sim *self, struct sim_node *node, const struct sim_job *job);
 void check_begun(struct sim *self, const struct work *work);
+void check_long(struct sim *self, const struct work *work);
+void check_division(struct sim *self, const struct sim_node *node, const struct doc *doc,
+                    const struct work *work);
 /* In the second phase: says whether all that must come true in time has. */
 bool check_is_settled(struct sim *self, const char **id, struct buf *why);
 void check_end(struct sim *self);

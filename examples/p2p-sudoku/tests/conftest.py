@@ -32,7 +32,7 @@ def call(port, path, body=None):
         return json.load(answer)
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def one_node():
     node = start(8000, 5000)
     yield 8000
@@ -40,7 +40,7 @@ def one_node():
     node.wait()
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def three_nodes():
     nodes = [start(8000, 5000)]
     nodes.append(start(8001, 5001, "127.0.0.1:5000"))
@@ -51,10 +51,3 @@ def three_nodes():
     for node in nodes:
         node.terminate()
         node.wait()
-
-
-@pytest.fixture(scope="session")
-def forgotten_node():
-    """Nobody stops this one: the next module finds the port taken, unless somebody cleans up."""
-    start(8000, 5000)
-    return 8000

@@ -36,12 +36,12 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
     group.addoption("--mesh-local-parallel", action="store_true",
                     help="with -n, run the tests that must run here on that many workers of pytest-xdist")
     group.addoption("--mesh-lenient", action="store_true",
-                    help="judge as for marks: a test that fails with others and passes alone has passed")
+                    help="judge as for marks: replace packages that cannot be installed, and ignore errors at exit")
     group.addoption("--mesh-independent", action="store_true",
-                    help="each module can run by itself and harms no other, so a failed one does not run again")
+                    help="each module can run by itself: divide the suite at once, import no other test modules, "
+                         "and repeat no failure")
     group.addoption("--mesh-dist", choices=("loadfile", "load", "no"),
-                    help="loadfile: divide the suite by modules (the default, unless testmesh.ini or xdist's options "
-                         "say otherwise); "
+                    help="loadfile: divide the suite by modules at once, and not only after 3 s; "
                          "load: divide long modules, too; no: run the whole suite in one process, as pytest does")
     group.addoption("--mesh-env", action="append", default=[], metavar="NAME[=VALUE]",
                     help="give the tests this environment variable; its value is treated as a secret")

@@ -281,7 +281,7 @@ class Evaluation:
                     if not self.meanwhile() or (maxfail and count_failures(projects.values()) - excused >= maxfail):
                         self.cancel()
                         return False
-                    if maxfail and not waits and early.count() >= maxfail:
+                    if maxfail and not waits and len(early.failed) >= maxfail:
                         time.sleep(GRACE_S)
                         self.cancel()
                         return True

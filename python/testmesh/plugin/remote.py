@@ -48,7 +48,7 @@ class Remote:
         self.secrets.update(carriers)
         self.translator = Translator(PROJECT, str(self.layout.top), self.layout.files)
         self.evaluation = Evaluation(config, node, self.layout.files, self.secrets)
-        self.early = EarlyFailures(config, self.layout, ordering, self.translator, self.evaluation.progress.alert)
+        self.early = EarlyFailures(self.layout, ordering, self.translator, self.evaluation.progress.alert)
         self.check: Callable[[Record], None] = verdict.check  # raises if the evaluation has produced no results
         self.results = Results({}, [], [])  # all results of the last evaluation, even if the report stops early
         self.reported: set[str] = set()  # ids of the failures that were passed to pytest
@@ -89,10 +89,10 @@ class Remote:
         paths = [layout.name(layout.root / path) for path in ordering.paths()]
         is_narrowed = paths and all(path in layout.files for path in paths)
         failed = sorted({layout.name(layout.root / nodeid.partition("::")[0]) for nodeid in ordering.last_failed})
-        keeps_order = options.get("dist") == "no" or self.early.is_independent is False
         if uncaptured.is_requested(self.config) and not self.node.sent:
             evaluation.progress.alert("the output of the tests arrives with the report", is_failure=False)
-        evaluation.submit({**options, "paths": paths} if is_narrowed else options, None if keeps_order else failed)
+        evaluation.submit({**options, "paths": paths} if is_narrowed else options,
+                          None if options.get("dist") == "no" else failed)
         maxfail = 0 if ordering.failed or request.is_plain_run(self.config) else self.config.getoption("maxfail", 0)
         try:
             # Only a process that ends by itself returns files.
@@ -102,9 +102,6 @@ class Remote:
             self._end_interrupted()
             raise
         self.results = results = self._fetch(self.early if is_stopped else None)
-        is_selection = any(self.config.getoption(name, None) for name in ("lf", "file_or_dir", "keyword"))
-        self.early.remember(results.tests, verdict.modules(results.document),
-                            not (self.is_cut_short or is_selection or options.get("dist") == "no"))
         if is_stopped and self.is_cut_short and sum(map(is_failure, results.tests)) < maxfail:
             return self.evaluate(waits=True)  # a provisional failure was retracted, so the run stopped too soon
         return results
@@ -139,9 +136,7 @@ class Remote:
         self.faults = verdict.faults(document, tests)
         tests = [record for record in tests if not verdict.repeats_fault(record, self.faults)]
         if early:
-            begun = early.records_outside(ran)
-            self.summary.notes += early.list_order_notes(begun)
-            tests += begun
+            tests += early.records_outside(ran)
         for record in tests + warned:
             record.update({key: layout.local_id(record[key]) for key in ("module", "test") if key in record})
         return Results(document, tests, warned)
@@ -195,6 +190,9 @@ class Remote:
     def last_notes(self, outcomes: dict[str, str]) -> list[str]:
         """The notes that depend on the finished report, whose `outcomes` are given by test."""
         notes = self.early.list_retractions(self.results.tests, outcomes) + self.journals.note_written_files()
+        if self.reported and (self.early.was_divided or verdict.was_divided(self.results.document)):
+            notes.append("the suite was divided among processes; if a test needs the tests before it, "
+                         "use --mesh-dist=no")
         if self.reported and self.journals.can_replay:
             condition = "" if self.command.is_mirror else " once this command works without --mesh"
             notes.append(f"to run the process of a failed test here, add --mesh-replay {self.evaluation.id}{condition}")

@@ -125,6 +125,8 @@ class MeshRun:
 
     def _make_remote(self, ordering: Ordering) -> Remote:
         remote = Remote(self.config, self.node, self.command, ordering, self.summary)
+        if self.has_workers:
+            remote.options["variables"] = request.public_variables() | xdist.UNORDERED
         if self.earlier is None:  # a fallback may follow an upload
             self.earlier = remote.evaluation.sent_files.before.get("files", ())
         return remote
@@ -200,8 +202,6 @@ class MeshRun:
         ordering.failed.clear()  # pytest applies --lf itself
         self.remote = self._make_remote(ordering)
         self.remote.options.update(python=PYTHON, prefer_python=None)
-        if self.has_workers:
-            self.remote.options["variables"] = request.public_variables() | xdist.UNORDERED
         self.mirror.begin(self.remote)
         return None
 

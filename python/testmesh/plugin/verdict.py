@@ -6,6 +6,7 @@ It covers everything that is not the result of a single test, such as a failed i
 from __future__ import annotations
 
 import sys
+from itertools import zip_longest
 from typing import Any, NamedTuple
 
 import pytest
@@ -17,8 +18,6 @@ Record = dict[str, Any]
 HARMLESS_OUTCOMES = ("passed", "skipped", "no_tests", "cancelled")  # outcomes of a module
 # The kinds of an evaluation's warnings that matter to pytest's user. The others are about students' marks.
 SHOWN_WARNINGS = {"no-sandbox", "provisional", "two-results", "two-requests"}
-ORDER_NOTES = {"alone": "failed with other modules and passed alone",
-               "together": "failed without the modules before it and passed after them"}
 
 
 class Fault(NamedTuple):
@@ -72,8 +71,19 @@ def repeats_fault(record: Record, found: list[Fault]) -> bool:
         record.get("message") == fault.message and fault.code != pytest.ExitCode.INTERRUPTED for fault in found)
 
 
+def _list_notes(document: Record) -> list[tuple[str, str | None]]:
+    """The notes with their codes."""
+    return [pair for project in document.get("projects", {}).values()
+            for pair in zip_longest(project.get("notes", ()), project.get("note_codes", ()))]
+
+
+def was_divided(document: Record) -> bool:
+    """Whether tests have failed in a divided suite."""
+    return any(code == "divided" for _, code in _list_notes(document))
+
+
 def details(document: Record) -> list[str]:
-    return [note for project in document["projects"].values() for note in project.get("notes", ())]
+    return [note for note, code in _list_notes(document) if code != "divided"]
 
 
 def has_breakpoint(tests: list[Record], found: list[Fault]) -> bool:
@@ -83,15 +93,12 @@ def has_breakpoint(tests: list[Record], found: list[Fault]) -> bool:
 
 
 def notes(document: Record, tests: list[Record], is_python_named: bool) -> list[str]:
-    found = [f"{record['test']} {ORDER_NOTES[record['passes_only']]}" for record in tests if "passes_only" in record]
-    found += [project["message"] for project in document["projects"].values()
-              if project.get("message") and not tests and not project.get("faults")]
+    found = [project["message"] for project in document["projects"].values()
+             if project.get("message") and not tests and not project.get("faults")]
     found += [f"warning: {each['why']}" for each in document.get("warnings", ()) if each["kind"] in SHOWN_WARNINGS]
-    found += [note for project in document["projects"].values()
-              for note, code in zip(project.get("notes", ()), project.get("note_codes", ()))
-              if code in ("costly-repeats", "migration")]
+    found += [note for note, code in _list_notes(document) if code == "migration"]
     idle = sum(module.get("repeat_changed") is False for module in modules(document).values())
-    if idle and not any("costly-repeats" in project.get("note_codes", ()) for project in document["projects"].values()):
+    if idle:
         found.append(f"{idle} module{'s' * (idle > 1)} ran again, which changed no outcome")
     own = "%d.%d" % sys.version_info[:2]
     others = sorted({module["python"] for module in modules(document).values()

@@ -9,7 +9,7 @@ from testmesh.plugin.declared import find_settings_folder, read_settings
 from testmesh.plugin.ini import unquote, without_comment
 
 DIVIDING = ("load", "worksteal")  # the modes that spread the tests of a module
-# Tells the mesh that no test needs the tests before it (node/doc/unordered.h).
+# Tells the mesh to divide the suite at once (node/doc/unordered.h).
 UNORDERED = {"TESTMESH_UNORDERED": "1"}
 
 

@@ -1,8 +1,9 @@
 import os
 
 
-def test_flood():
+def test_flood(capfd):
     line = b"y" * 65536
-    while True:
-        os.write(1, line)
-        os.write(2, line)
+    with capfd.disabled():  # pytest captures into a file, which has a limit of its own
+        while True:
+            os.write(1, line)
+            os.write(2, line)

@@ -73,13 +73,13 @@ def test_a_reader_goes_on_when_the_node_dies(tmp_path: pathlib.Path) -> None:
 
 
 def test_an_ended_module_is_read_in_pieces(node: Node) -> None:
-    text = f"def test_a():\n    print('a\\0é' + 'x' * {LONG})\n    assert False\n"
+    text = f"def test_a(capsys):\n    with capsys.disabled(): print('a\\0é' + 'x' * {LONG})\n    assert False\n"
     id = node.submit(zips.of_files(zips.project("p", test_long=text, test_quiet="def test_a():\n    pass\n")))
     node.wait_done(id)
     path = f"/evaluation/{id}/logs/p/tests/test_long.py"
     said = list(pieces(node, path))
     dropped = sum(int(str(piece["left_out"])) for piece in said)
-    assert "a\ufffdé" in str(said[0]["text"]) and "1 failed" in str(said[-2]["text"])
+    assert "a\ufffdé" in str(said[0]["text"]) and "AssertionError" in str(said[-2]["text"])
     assert said[0]["from"] == 0 and not said[0]["running"]
     assert f"[... {dropped} bytes left out ...]".encode() in node.get(path).body
     assert node.get(f"{path}?from={said[-1]['next']}&wait=60", timeout=50).json()["text"] == "", "it does not wait"

@@ -164,9 +164,10 @@ def test_a_second_node_follows_the_plan_on_pins(tmp_path: Path, index: Index, na
         mesh.start(mesh[0])
         desk = Desk(mesh[0], tmp_path)
         desk.write({f"given/{path}": text for path, text in RACK.items()})
-        desk.write({f"given/test_{end}.py": gate.script + RACK["test_it.py"] for end in ("it", "a", "b")})
+        held = "import pytest\n@pytest.fixture(autouse=True)\n" + gate.module.replace("def test_", "def held_")
+        desk.write({f"given/test_{end}.py": held + RACK["test_it.py"] for end in ("it", "a", "b")})
         desk.write({"one/requirements.txt": pins.replace(" ", "\n"), "one/work.py": code})
-        id = re.findall(r"\d{10,}", desk.output("run one --tests given --test-timeout 5m --no-wait"))[0]
+        id = re.findall(r"\d{10,}", desk.output("run one --tests given --dist loadfile --test-timeout 5m --no-wait"))[0]
         mesh.wait(lambda: mesh[0].evaluation(id)["module_results"].get("one"), "the plan", 300)
         publish(index, "nail", 4, [])
         mesh.start()

@@ -248,19 +248,19 @@ def test_on_a_node_without_the_files(tmp_path) -> None:
 def test_flaky_tests_are_named(node: Node, tmp_path) -> None:
     """One passes only alone, another one only in the first run."""
     gate = Gate()
-    files = zips.project("a", test_leaves="import os\n\n\ndef test_it():\n    os.environ['LEFT'] = '1'\n",
-                         test_minds="import os\n\n\ndef test_it():\n    assert 'LEFT' not in os.environ\n",
-                         test_random=f"import os\n\n\ndef test_it():\n    assert not {gate.is_open}\n")
-    first = node.submit(zips.of_files(files), fields=[("options", None, None, b'{"dist": "no"}')])
+    tests = {"tests/test_leaves.py": "import os\n\n\ndef test_it():\n    os.environ['LEFT'] = '1'\n",
+             "tests/test_minds.py": "import os\n\n\ndef test_it():\n    assert 'LEFT' not in os.environ\n",
+             "tests/test_random.py": f"import os\n\n\ndef test_it():\n    assert not {gate.is_open}\n"}
+    first = node.submit(zips.of_files({"a/calc.py": ""}),
+                        fields=[("tests", "tests.zip", "application/zip", zips.of_files(tests))])
     assert node.wait_done(first)["projects"]["a"]["passed"] == 3
     alone = {"project": "a", "module": "tests/test_minds.py", "test": "tests/test_minds.py::test_it",
              "outcome": "passed", "passes_only": "alone", "before": None}
-    module = {"project": "a", "module": "tests/test_minds.py",
-              "why": "had a failure among other modules, which passed in a run alone"}
-    assert node.get_json(f"/evaluation/{first}/flaky") == {"items": [alone], "passed_in_repeat": [module], "missing": 0}
+    assert node.get_json(f"/evaluation/{first}/flaky") == {"items": [alone], "missing": 0}
+    assert b'name="passes_only"' in node.get(f"/evaluation/{first}/junit.xml").body
     gate.open(node)
     ran = subprocess.run([PROGRAM, "rerun", first, "--node", f"http://{node.address}"], capture_output=True, text=True)
-    assert ran.returncode == 1 and "failed, but passed in the earlier evaluation" in ran.stdout, ran.stdout
+    assert "failed, but passed in the earlier evaluation" in ran.stdout, ran.stdout
     listed = subprocess.run([PROGRAM, "tests", "--flaky", "--json", "--node", f"http://{node.address}"],
                             capture_output=True, text=True)
     found = [json.loads(line) for line in listed.stdout.splitlines()]

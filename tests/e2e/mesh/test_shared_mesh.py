@@ -69,7 +69,7 @@ def test_others_and_a_correction_run_beside_a_hanging_suite(tmp_path: Path) -> N
 @pytest.mark.soak
 @pytest.mark.parametrize("is_other", [True, False], ids=["other", "same"])
 def test_a_fixed_slot_changes_hands_after_one_limit(tmp_path: Path, is_other: bool) -> None:
-    """The first module meets its limit among the others, and has a result only after a second limit alone."""
+    """Only the first module has met its limit when the other evaluation ends."""
     with shared_node(tmp_path, "--slots", "1") as (_, staff, ana, bob):
         stuck = fill_slots(ana, 1, timeout_s=15)
         user = bob if is_other else ana
@@ -77,7 +77,7 @@ def test_a_fixed_slot_changes_hands_after_one_limit(tmp_path: Path, is_other: bo
         wait = user.wait_until(lambda: user.evaluation(id).get("wait"), "the reason", 30)
         assert wait == {"code": "awaits-slot", "busy": 1, "slots": 1, "message": "waiting for a slot: 1 of 1 is busy"}
         assert user.wait_done(id)["verdict"] == "passed"
-        assert ana.evaluation(stuck)["executed"] == 0 and staff.get_json("/stats")["load"]["running"] <= 1
+        assert ana.evaluation(stuck)["executed"] == 1 and staff.get_json("/stats")["load"]["running"] <= 1
 
 
 def test_both_clients_say_that_they_wait_for_a_slot(tmp_path: Path) -> None:

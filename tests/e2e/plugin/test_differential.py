@@ -1,5 +1,5 @@
 """Generated suites have the same outcomes and exit code under pytest and under `pytest --mesh --mesh-dist=no`.
-Suites whose tests are independent have them under `--mesh-dist=load`, too. In mirror mode they also have them if they
+A short suite has them without that option, and a divided one has those of pytest-xdist. In mirror mode they may also
 depend on the installed versions, on files that git ignores, and on hooks that select among all tests.
 
 TESTMESH_SUITES=FIRST:END chooses other seeds.
@@ -8,7 +8,6 @@ TESTMESH_SUITES=FIRST:END chooses other seeds.
 from __future__ import annotations
 
 import functools
-import itertools
 import os
 import pathlib
 import random
@@ -19,9 +18,11 @@ import subprocess
 import preloading
 import pytest
 from callers import Caller
-from generated_suites import WITNESS, IndependentSuite, PersonalSuite, Report, Suite, observe, outcomes
+from generated_suites import (TO_THE_END, WITNESS, IndependentSuite, PersonalSuite, Report, Suite, has_reached_the_end,
+                              observe, outcomes, with_import_effects)
 from node import FULL, Node
 from plugin_runs import run, write
+from red_runs import apart
 
 pytestmark = pytest.mark.ci
 
@@ -245,19 +246,36 @@ def test_groups_across_modules_end_as_with_pytest(node: Node, xdist_lender: Call
 
 
 @pytest.mark.parametrize("seed", SEEDS if FULL or CHOSEN else SEEDS[20:])
-def test_no_test_passes_that_passed_in_no_run(node, tmp_path, seed):
-    """In default mode: plain pytest passes it with all files, with its own file, or alone."""
+def test_a_short_suite_is_judged_as_pytest_judges_it(node: Node, xdist_caller: Caller, tmp_path: pathlib.Path,
+                                                     seed: int) -> None:
+    """Its tests depend on their order and on each other's imports, and no option keeps it together."""
     suite = Suite(seed)
-    folder = write(tmp_path, suite.files)
-    meshed, found = observe(folder, *suite.words, f"--mesh={node.address}", "--mesh-lenient")
-    assert "the mesh failed" not in meshed.stdout + meshed.stderr
-    doubted = passed(found)
-    words = [word for word in suite.words if word != "."] + ["--maxfail=0", "--continue-on-collection-errors"]
-    if doubted:
-        doubted -= passed(observe(folder, *words)[1])
-    for before, after in itertools.product(([], ["-p", "spoil"]), ([], ["tail.py"])):  # in place of other files
-        for path in sorted({name.partition("::")[0] for name in doubted}):
-            doubted -= passed(observe(folder, *words, *before, path, *after)[1])
-        for name in sorted(doubted):  # as after a crash
-            doubted -= passed(observe(folder, *words, *before, name, *after)[1])
-    assert not doubted, f"{suite.words}\n{meshed.stdout}{meshed.stderr}"
+    folder, words = write(tmp_path / "suite", with_import_effects(suite.files, seed)), [*suite.words, *TO_THE_END]
+    mode = suite.dice.choice((["--mesh-mode=mirror"], ["--mesh-mode=detect"], ["--mesh-mode=detect", "--mesh-lenient"]))
+    plain, expected = observe(folder, *words, run=xdist_caller.run)
+    meshed, found = observe(folder, *words, f"--mesh={node.address}", *mode, run=xdist_caller.run)
+    told = f"{words} {mode}\n{plain.stdout}{plain.stderr}\n{meshed.stdout}{meshed.stderr}"
+    assert "the mesh failed" not in meshed.stdout + meshed.stderr, told
+    if has_reached_the_end(plain):
+        # A test that skips itself is tried here too, where its wider fixtures end with it (docs/reference/mirror.md).
+        skipped = {report[0] for report in expected if report[2] == "skipped"}
+        of_trials = {report for report in found if report[0] in skipped and report[1] == "teardown"} - set(expected)
+        assert outcomes(found) - of_trials == outcomes(expected), told
+    if "--mesh-lenient" not in mode:
+        assert meshed.returncode == plain.returncode if has_reached_the_end(plain) else meshed.returncode != 0, told
+
+
+@pytest.mark.parametrize("seed", DIVIDED_SEEDS)
+def test_a_divided_suite_is_judged_as_xdist_judges_it(xdist_caller: Caller, tmp_path: pathlib.Path, seed: int) -> None:
+    """Its tests depend on each other's imports, but not on their order."""
+    suite = IndependentSuite(seed)
+    files = {path: apart(text) if "test_m" in path else text
+             for path, text in with_import_effects(suite.files, seed).items()}
+    folder, words = write(tmp_path / "suite", files), [*suite.words, *TO_THE_END, "-n2", "--dist=loadfile"]
+    plain, expected = observe(folder, *words, run=xdist_caller.run)
+    with Node(tmp_path / "node", "--slots", "3", is_warm=True) as node:
+        meshed, found = observe(folder, *words, f"--mesh={node.address}",
+                                "--mesh-mode=" + ("detect", "mirror")[seed % 2], run=xdist_caller.run)
+    told = f"{words}\n{plain.stdout}{plain.stderr}\n{meshed.stdout}{meshed.stderr}"
+    assert meshed.returncode != 0 or plain.returncode == 0, told
+    assert outcomes(found) == outcomes(expected) or not has_reached_the_end(plain), told

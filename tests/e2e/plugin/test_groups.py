@@ -64,15 +64,7 @@ NEEDS_ORDER = {**COMMON, "test_a.py": module("a", ""), "test_b.py": module("b", 
                "test_c.py": module("c", "ab", "books"), "test_e.py": module("e", "abc")}
 
 
-@pytest.mark.parametrize("words", [["--mesh-mode=mirror"], ["--mesh-mode=mirror", "-x"], ["--mesh-mode=detect"],
-                                   ["--mesh-mode=detect", "--mesh-lenient"]], ids=" ".join)
-def test_a_failed_group_is_repeated_in_order(node: Node, caller: Caller, tmp_path: Path, words: list[str]) -> None:
-    done = caller.run(write(tmp_path, NEEDS_ORDER), f"--mesh={node.address}", *words)
-    assert done.returncode == 0 and "= 4 passed in" in done.stdout, done.stdout
-
-
-def test_the_repeat_has_the_imports_of_earlier_modules_and_of_the_whole_group(node: Node, caller: Caller,
-                                                                              tmp_path: Path) -> None:
+def test_a_group_has_the_imports_of_all_modules(node: Node, caller: Caller, tmp_path: Path) -> None:
     marked = "import pytest, state\npytestmark = pytest.mark.xdist_group('books')\n"
     write(tmp_path, {**COMMON, "test_a.py": "import state\nstate.a = 1\ndef test_it(): pass\n",
                      "test_b.py": marked + "def test_it(): assert state.a and state.c\n",
@@ -81,10 +73,9 @@ def test_the_repeat_has_the_imports_of_earlier_modules_and_of_the_whole_group(no
     assert done.returncode == 0 and "= 4 passed in" in done.stdout, done.stdout
 
 
-@pytest.mark.parametrize("word", ["-n2", "--mesh-independent"])
-def test_a_group_gets_no_repeat_where_other_modules_get_none(node: Node, caller: Caller, tmp_path: Path,
-                                                             word: str) -> None:
-    done = caller.run(write(tmp_path, NEEDS_ORDER), f"--mesh={node.address}", "--mesh-mode=mirror", word)
+@pytest.mark.parametrize("mode", ["mirror", "detect"])
+def test_a_failure_in_a_group_stands(node: Node, caller: Caller, tmp_path: Path, mode: str) -> None:
+    done = caller.run(write(tmp_path, NEEDS_ORDER), f"--mesh={node.address}", f"--mesh-mode={mode}")
     assert "= 3 failed, 1 passed in" in done.stdout, done.stdout
 
 
@@ -146,13 +137,12 @@ def run_client(node: Node, *words: str) -> str:
 @pytest.mark.parametrize("limit", ["timeout_s", "test_timeout_s"])
 def test_a_timeout_fails_only_its_module_of_a_group(node: Node, limit: str) -> None:
     files = {"test_c.py": "import time\ndef test_it(): time.sleep(600)\n",
-             "test_e.py": module("e", "a") if limit == "test_timeout_s" else "def test_it(): pass\n"}
+             "test_e.py": "def test_it(): pass\n"}
     document = node.wait_done(submit_group(node, files, **{limit: 2}))
     assert [outcome == "passed" for outcome in list_outcomes(document)] == [True, True, False, True], document
 
 
 def test_a_rerun_and_the_recipe_keep_the_group(node: Node) -> None:
-    """The modules are independent, so no repeat in order can make up for a split group."""
     files = {"test_c.py": module("c", "a") + "def test_wrong(): assert False\n", "test_e.py": module("e", "ac")}
     id = submit_group(node, files, independent=True)
     node.wait_done(id)

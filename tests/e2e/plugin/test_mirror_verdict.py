@@ -149,15 +149,7 @@ def test_a_neighbour_that_ends_the_process(caller: Caller, tmp_path: Path, end: 
         suite = Suite(caller, node, tmp_path)
         suite.write(test_a=f"os.path.exists('{suite.home}') or {end}\n", test_b=GOOD, test_c=GOOD)
         text = suite.run("2 passed")
-    assert ", 0 here" in text and "imported only their own" in text, text
-
-
-def test_with_workers_a_failure_causes_no_run_in_order(suite: Suite) -> None:
-    suite.write(test_a="def test_slow(): time.sleep(2)\n", test_b="def test_red(): time.sleep(2); assert False\n")
-    suite.run("1 failed, 1 passed")  # The mesh learns the durations.
-    repeat = "changed no outcome"
-    assert suite.run("1 failed, 1 passed").count(repeat) == 1
-    assert repeat not in suite.run("1 failed, 1 passed", "-n2", "--dist=loadfile")
+    assert ", 0 here" in text and "did not import all" in text, text
 
 
 def test_a_test_that_ends_its_process_has_the_last_output(suite: Suite) -> None:

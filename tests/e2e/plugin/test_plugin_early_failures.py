@@ -21,7 +21,6 @@ pytestmark = pytest.mark.ci
 
 SLEEPS = "\n\ndef test_sleeps():\n    import time\n    time.sleep(3600)\n"
 FAILS = "import os\n\n\ndef test_fine():\n    pass\n\n\ndef test_bad():\n    assert 1 == 2, os.environ.get('KEY')\n"
-INDEPENDENT = {".pytest_cache/v/testmesh/independent": "true"}  # as after a whole run
 
 
 def until_line(folder: pathlib.Path, start: str, *words: str) -> tuple[str, str]:
@@ -48,50 +47,26 @@ def test_a_failure_is_printed_at_once_without_secrets(node, tmp_path):
 
 def test_x_stops_at_once_with_the_report_of_pytest(node, tmp_path):
     compare(node, write(tmp_path, {"test_a.py": FAILS + SLEEPS}), ["-x"], 1)
+    assert " 1 failed, 1 passed in " in run(tmp_path, "-x", f"--mesh={node.address}", "--mesh-lenient").stdout
 
 
 def test_maxfail_counts_the_tests_of_all_files(node, tmp_path):
-    folder = write(tmp_path, {"test_a.py": FAILS, "test_b.py": FAILS + SLEEPS, **INDEPENDENT})
+    folder = write(tmp_path, {"test_a.py": FAILS, "test_b.py": FAILS + SLEEPS})
     done = run(folder, "--maxfail=2", f"--mesh={node.address}")
     assert done.returncode == 1 and " 2 failed, 2 passed in " in done.stdout, done
-
-
-def test_x_waits_for_the_verdict_of_a_file_that_may_need_others(tmp_path):
-    """Both files are long enough for a session of their own, and the second passes only after the first."""
-    slow = "\n\ndef test_slow():\n    import time\n    time.sleep(2)\n" + "#" * 200_000
-    folder = write(tmp_path / "project", {
-        "state.py": "seen = []\n", "test_a.py": "import state\n\n\ndef test_a():\n    state.seen.append(1)\n" + slow,
-        "test_b.py": "import state\n\n\ndef test_b():\n    assert state.seen\n" + slow})
-    with Node(tmp_path / "node", "--slots", "2", is_warm=True) as own:
-        done = run(folder, "-x", f"--mesh={own.address}")
-    assert done.returncode == 0 and " 4 passed in " in done.stdout, done
-    if "mesh: FAILED" in done.stdout:  # else the suite was not divided after all
-        assert "the failure of test_b.py::test_b above does not count" in done.stdout
-        assert (folder / ".pytest_cache/v/testmesh/independent").read_text() == "false"
-
-
-def test_a_failure_that_does_not_count_is_taken_back(node, tmp_path):
-    folder = write(tmp_path, {"state.py": "seen = []\n", "test_a.py": "import state\n\nstate.seen.append(1)\n",
-                              "test_b.py": "import state\n\n\ndef test_b():\n    assert not state.seen\n\n\n"
-                                           "def test_slow():\n    import time\n    time.sleep(2 * len(state.seen))\n"})
-    done = run(folder, "-x", f"--mesh={node.address}", "--mesh-dist=no", "--mesh-lenient")
-    assert done.returncode == 0 and "2 passed" in done.stdout, done
-    taken_back = "the failure of test_b.py::test_b above does not count: its module ran again, with the outcome passed"
-    assert ("mesh: FAILED test_b.py::test_b" in done.stdout) == (taken_back in done.stdout), done
 
 
 def test_failures_come_from_other_nodes(tmp_path):
     """Each of the two slots is blocked by the first file that it runs. Large tracebacks travel in several pieces."""
     loud = "def test_bad():\n    print('x' * 20000)\n    assert 0, 'é' * 20000\n" + SLEEPS + "#" * 200_000
-    folder = write(tmp_path / "project", {"test_a.py": loud, "test_b.py": loud, **INDEPENDENT})
+    folder = write(tmp_path / "project", {"test_a.py": loud, "test_b.py": loud})
     with Node(tmp_path / "warm", is_warm=True) as warm:
         pass
     with Mesh(tmp_path / "mesh", 2, ["--slots", "1"], start=False).take_environments(warm) as mesh:
         mesh.start()
         done = run(folder, "--maxfail=2", f"--mesh={mesh[0].address}")
     assert done.returncode == 1 and " 2 failed in " in done.stdout, done
-    assert "mesh: test_b.py::test_bad failed without the modules before it" in done.stdout
-    assert "mesh: test_a.py::test_bad failed without" not in done.stdout
+    assert done.stdout.count("use --mesh-dist=no") == 1
 
 
 def test_only_a_stream_that_asks_has_them(node):
@@ -115,10 +90,11 @@ def test_failed_and_changed_files_start_first(tmp_path):
     fails = "import os\n\n\ndef test_bad():\n    assert 'TESTMESH_FIRST' in os.environ\n" + "#" * 50_000
     folder = write(tmp_path / "project", {
         **{f"test_{number}.py": SLEEPS + "#" * 50_000 for number in range(10)}, "test_changed.py": "",
-        "test_failed.py": fails, **INDEPENDENT})
+        "test_failed.py": fails})
     with Node(tmp_path / "node", "--slots", "2", is_warm=True) as own:
         assert run(folder, "test_failed.py", f"--mesh={own.address}").returncode == 1
-        done = run(write(folder, {"test_changed.py": fails}), "--maxfail=2", f"--mesh={own.address}")
+        done = run(write(folder, {"test_changed.py": fails}), "--maxfail=2", f"--mesh={own.address}",
+                   "--mesh-dist=loadfile")
     assert done.returncode == 1 and " 2 failed in " in done.stdout, done
 
 

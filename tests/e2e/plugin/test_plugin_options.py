@@ -97,12 +97,10 @@ def test_a_fault_gives_its_exit_code(node, tmp_path):
     assert "set the exit status" in suite.find("testcase/error").get("message")
 
 
-def test_only_the_lenient_mode_gives_a_second_chance(node, tmp_path):
+def test_a_failure_stands_in_lenient_mode_too(node, tmp_path):
     folder = write(tmp_path, {"state.py": "seen = []\n", "test_a.py": "import state\n\nstate.seen.append(1)\n" + FINE,
                               "test_b.py": "import state\n\n\ndef test_b():\n    assert not state.seen\n"})
-    assert run(folder, f"--mesh={node.address}", "--mesh-dist=no").returncode == 1
-    done = run(folder, f"--mesh={node.address}", "--mesh-dist=no", "--mesh-lenient")
-    assert done.returncode == 0 and "mesh: test_b.py::test_b failed with other modules and passed alone" in done.stdout
+    assert run(folder, f"--mesh={node.address}", "--mesh-lenient").returncode == 1
 
 
 def test_last_failures_that_are_gone_run_all(node, tmp_path):

@@ -21,7 +21,8 @@ def modules(count: int, *folders: str) -> dict[str, str]:
     """`count` tests at the top, and one more in each next folder."""
     files = {"test_top.py": zips.passing(count)}
     for more, folder in enumerate(folders, start=1):
-        files[f"{folder}/test_in.py"] = zips.passing(count + more)
+        name = "test_in" if more == 1 else f"test_in_{more}"  # pytest refuses two files of one name
+        files[f"{folder}/{name}.py"] = zips.passing(count + more)
     return files
 
 

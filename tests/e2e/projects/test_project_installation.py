@@ -1,7 +1,6 @@
 """A repository is installed as its author installs it: with its build, its groups and the version of its tag."""
 import json
 import os
-from pathlib import Path
 from typing import Any, Dict, Iterator
 
 import gitserver
@@ -9,7 +8,6 @@ import pytest
 import zips
 from node import Node
 from packages import Index
-from red_runs import apart, in_a_pipe
 
 pytestmark = pytest.mark.ci
 
@@ -64,7 +62,6 @@ REPOSITORIES = {
     "checkout": check("subprocess.run(['git', 'ls-files'], capture_output=True, check=True)"),
     "unlisted": {"test_a.py": "import jarlib\n", "test_b.py": "import os\nos.environ['KEY']\n",
                  "test_c.py": "import shop_pb2\n", "shop.proto": ""},
-    "slow": {"test_a.py": apart(SLEEPS), "test_b.py": apart("def test_value(): assert False\n" + SLEEPS)},
 }
 
 
@@ -145,11 +142,3 @@ def test_advice_for_a_url_names_no_file(run: Any, node: Node) -> None:
     said = str([row, *node.tests(row["id"])])
     assert all(words in said for words in ("with --env", "with --setup", "a package for jarlib")), said
     assert "testmesh.ini" not in said and "requirements.txt" not in said, said
-
-
-def test_advice_on_repeats_names_an_option_for_a_url(server: gitserver.GitServer, tmp_path: Path) -> None:
-    server.repository("o/slow", REPOSITORIES["slow"])
-    with Node(tmp_path, "--slots", "2", *server.node_options(), env=server.node_env(installs=True)) as node:
-        said = in_a_pipe(node, "run", server.url("o/slow"), "--strict").stdout
-    assert "--independent skips that" in said and "--independent avoids them" in said, said
-    assert "testmesh.ini" not in said, said

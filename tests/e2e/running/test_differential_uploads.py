@@ -1,5 +1,5 @@
-"""Generated suites go through `testmesh run` and through plain pytest, and the results must agree as far as
-docs/promises.md says in "What a green result means". A seed chooses the suite, the mode, the node and the paths.
+"""Generated suites go through `testmesh run`. A short suite must get the results of pytest, and a divided one those of
+pytest-xdist. A seed chooses the suite, the mode, the node and the paths.
 
 CI runs the seeds in tests/lib/mutants.py. TESTMESH_SUITES=FIRST:END chooses other seeds.
 """
@@ -14,10 +14,12 @@ import pathlib
 import random
 import re
 import shlex
-from typing import Any, Iterator
+from typing import Callable, Iterator
 
 import pytest
-from generated_suites import FOLDERS, Done, IndependentSuite, Suite, observe
+from callers import Caller
+from generated_suites import (FOLDERS, TO_THE_END, XDIST, Done, IndependentSuite, Suite, has_reached_the_end, observe,
+                              with_import_effects)
 from mutants import UPLOADS, seeds_of
 from node import FULL, Node
 from plugin_runs import run, write
@@ -28,8 +30,18 @@ pytestmark = pytest.mark.ci
 CHOSEN = os.environ.get("TESTMESH_SUITES")
 SEEDS = range(*map(int, CHOSEN.split(":"))) if CHOSEN else sorted({*seeds_of(UPLOADS), *range(200 if FULL else 0)})
 SLEEPS = "def test_sleeps():\n    import time\n    time.sleep(0.2)\n"
-TO_THE_END = ("--maxfail=0", "--continue-on-collection-errors")
+IS_LONG = "def test_is_long():\n    import time\n    time.sleep(3.5)\n    os.environ['WAS_LONG'] = '1'\n"
+IS_EARLY = "def test_is_early():\n    assert 'WAS_LONG' not in os.environ\n"  # shows a division after IS_LONG
 TEARDOWN_SKIPS = r"(    yield\n).*pytest\.(skip|xfail).*\n"  # pytest then counts one test twice
+WORKER = """import os, pytest, state
+@pytest.hookimpl(trylast=True)
+def pytest_collection_finish(session):
+    state.seen += os.environ["IS_SPOILED"]
+    session.items[:] = [item for item in session.items
+                        if os.environ["SHARE"] in (item.nodeid, item.nodeid.partition("::")[0])]
+    if os.environ["HAS_TAIL"]:
+        session.items += pytest.Module.from_parent(session, path=session.path / "tail.py").collect()
+"""
 GOOD = {"passed": "passed", "xpassed": "passed", "skipped": "skipped", "xfailed": "skipped"}
 
 Outcomes = dict[str, str]  # by test id: passed, skipped or failed
@@ -49,7 +61,6 @@ class Upload:
                       if has_packages or "__init__" not in path}
         self.modules = self._vary_modules()
         self.paths = self._choose_paths(suite.words) if dice.random() < 0.5 else []
-        self.may_clash = not has_packages and "--import-mode=importlib" not in suite.words
         words = [word for word in suite.words if word != "." or not self.paths]
         self.options = [word for word in words if word != "."]
         self.files["pytest.ini"] += f"addopts = {shlex.join(words)}\n"
@@ -57,6 +68,14 @@ class Upload:
             del self.files["pytest.ini"]
         if self.paths and dice.random() < 0.5:
             self.files["test_outside_the_paths.py"] = "raise OSError\n"
+        self.says_independent = self.is_independent and dice.random() < 0.25
+        if not self.says_independent:
+            self.files = with_import_effects(self.files, seed)
+        is_long = self.dist in ("auto", "no") and dice.random() < 0.15
+        self.files[min(self.modules)] += IS_LONG * is_long
+        for path in self.modules if is_long and self.dist == "no" else ():
+            self.files[path] += IS_EARLY
+        self.is_one_process = self.dist == "no" or (self.dist == "auto" and not is_long and not self.says_independent)
 
     def _vary_modules(self) -> list[str]:
         """Gives some modules the file name of the first, and makes some slow or large. Returns their paths."""
@@ -81,7 +100,8 @@ class Upload:
         return not self.paths or any((module + "/").startswith(path + "/") for path in self.paths)
 
     def words(self) -> list[str]:
-        return ["--dist", self.dist, *["--strict"] * self.is_strict, *(f"--path={path}" for path in self.paths)]
+        return ["--dist", self.dist, *["--strict"] * self.is_strict, *["--independent"] * self.says_independent,
+                *(f"--path={path}" for path in self.paths)]
 
 
 @pytest.fixture(scope="module")
@@ -92,7 +112,12 @@ def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[int, Node]]
         yield {1: one, 3: three}
 
 
-def run_pytest(folder: pathlib.Path, *words: str) -> tuple[Done, Outcomes]:
+@pytest.fixture(scope="module")
+def xdist(tmp_path_factory: pytest.TempPathFactory) -> Caller:
+    return Caller(tmp_path_factory.mktemp("xdist"), "pytest", "pytest-xdist")
+
+
+def run_pytest(folder: pathlib.Path, *words: str, run: Callable[..., Done] = run) -> tuple[Done, Outcomes]:
     """A test without a teardown has ended the process, and so has failed."""
     done, reports = observe(folder, "--rootdir=.", *words,
                             run=functools.partial(run, PYTEST_DISABLE_PLUGIN_AUTOLOAD="1"))
@@ -104,36 +129,16 @@ def run_pytest(folder: pathlib.Path, *words: str) -> tuple[Done, Outcomes]:
     return done, outcomes
 
 
-def find_unfounded(folder: pathlib.Path, options: list[str], claims: set[tuple[str, str]]) -> set[tuple[str, str]]:
-    """Returns the outcomes that pytest gives neither to a test's module nor to the test alone, as after a crash.
-    spoil.py stands for the modules before it in a process, and tail.py for those after it."""
-    for is_alone, before, after in itertools.product((False, True), ([], ["-p", "spoil"]), ([], ["tail.py"])):
+def find_unfounded(folder: pathlib.Path, upload: Upload, claims: set[tuple[str, str]]) -> set[tuple[str, str]]:
+    """Returns the outcomes that no worker of xdist could have. It imports all modules, and then runs a test's module,
+    or only the test after a crash. Other modules' tests may run before and after it."""
+    write(folder, {"worker.py": WORKER})
+    for is_alone, is_spoiled, has_tail in itertools.product((False, True), repeat=3):
         for name in sorted({test if is_alone else test.partition("::")[0] for test, _ in claims}):
-            words = "-o", "addopts=", *options, *TO_THE_END, *before, name, *after
-            claims = claims - set(run_pytest(folder, *words)[1].items())
+            words = "-o", "addopts=", *upload.options, *TO_THE_END, "-p", "worker", *upload.paths
+            as_worker = functools.partial(run, SHARE=name, IS_SPOILED="1" * is_spoiled, HAS_TAIL="1" * has_tail)
+            claims = claims - set(run_pytest(folder, *words, run=as_worker)[1].items())
     return claims
-
-
-def check_name_clash(upload: Upload, document: dict[str, Any], is_refused: bool) -> None:
-    """`is_refused`: pytest has met two modules of one name."""
-    caveats = [caveat["why"] for caveat in document["caveats"] if caveat["code"] == "same-module-name"]
-    if is_refused:
-        assert document["verdict"] != "passed" if upload.is_strict else caveats
-    for why in caveats:
-        first, second = (path for path in upload.modules if path in why.split())
-        assert upload.may_clash and not upload.is_strict and upload.selects(first) and upload.selects(second)
-        assert os.path.basename(first) == os.path.basename(second)
-
-
-@pytest.mark.parametrize("mode", [[], ["--strict"]], ids=["default", "strict"])
-def test_two_files_of_one_name(nodes: dict[int, Node], tmp_path: pathlib.Path, mode: list[str]) -> None:
-    files = {f"tests/{kind}/test_cart.py": apart(SLEEPS) for kind in ("integration", "unit")}
-    sent = in_a_pipe(nodes[3], "run", str(write(tmp_path / "shop", files)), *mode)
-    assert sent.returncode == len(mode) and " and ".join(files) + " have the same module name" in sent.stdout
-    assert ("use a unique basename" in sent.stdout) == bool(mode)
-    packages = {**files, "tests/unit/__init__.py": ""}
-    sent = in_a_pipe(nodes[3], "run", str(write(tmp_path / "packages", packages)), *mode)
-    assert sent.returncode == 0 and "module name" not in sent.stdout
 
 
 def test_one_path_in_strict_mode(nodes: dict[int, Node], tmp_path: pathlib.Path) -> None:
@@ -142,7 +147,8 @@ def test_one_path_in_strict_mode(nodes: dict[int, Node], tmp_path: pathlib.Path)
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_an_upload_is_judged_as_promised(nodes: dict[int, Node], tmp_path: pathlib.Path, seed: int) -> None:
+def test_an_upload_is_judged_as_promised(nodes: dict[int, Node], xdist: Caller, tmp_path: pathlib.Path,
+                                         seed: int) -> None:
     upload = Upload(seed)
     node, folder = nodes[upload.slots], write(tmp_path / f"suite{seed}", upload.files)
     sent = in_a_pipe(node, "run", str(folder), "--json", *upload.words())
@@ -157,18 +163,23 @@ def test_an_upload_is_judged_as_promised(nodes: dict[int, Node], tmp_path: pathl
     for test in tests:
         assert upload.selects(test["module"])
         assert ".py" not in test["test"] or test["test"].partition("::")[0] == test["module"]
-    check_name_clash(upload, document, "import file mismatch" in plain.stdout)
+    assert sent.returncode != 0 or "import file mismatch" not in plain.stdout
     assert sent.returncode != 5 or not found and "passed" not in expected.values()
 
-    # pytest may also have stopped early, or have failed outside of the tests.
-    is_complete = plain.returncode in (0, 1, 5) and re.search(r" in [0-9.]+s", plain.stdout)
-    is_green = bool(is_complete) and (plain.returncode == 0 or plain.returncode == 5 and bool(expected))
-    if upload.is_strict and (is_as_pytest or upload.is_independent):
+    is_complete = has_reached_the_end(plain)
+    is_green = is_complete and (plain.returncode == 0 or plain.returncode == 5 and bool(expected))
+    is_predictable = upload.is_one_process or upload.is_independent
+    if upload.is_strict and (is_as_pytest or upload.is_independent or upload.is_one_process and is_complete):
         assert (sent.returncode == 0) == is_green
-        assert found == expected or not is_complete
-        return
     if sent.returncode == 0:
         assert "failed" not in found.values() and {test for test in expected if "::" in test} <= set(found)
         assert is_green or "failed" in expected.values() or not upload.is_strict
-    claims = {item for item in found.items() if item[1] != "failed"} - set(expected.items())
-    assert not find_unfounded(folder, upload.options, claims)
+    if is_predictable and is_complete:
+        assert found == expected
+        assert sent.returncode == 0 or not is_green
+        if not upload.is_one_process:
+            divided, by_workers = run_pytest(folder, *XDIST, *TO_THE_END, *upload.paths, run=xdist.run)
+            assert found == by_workers or not has_reached_the_end(divided), divided.stdout
+    elif not is_as_pytest:  # A process has ended early, or the outcomes depend on the division, as with xdist.
+        claims = {item for item in found.items() if item[1] != "failed"} - set(expected.items())
+        assert not find_unfounded(folder, upload, claims)

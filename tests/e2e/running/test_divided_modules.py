@@ -160,7 +160,7 @@ def test_a_node_that_missed_the_results_learns_from_the_final_one(tmp_path: path
 
 
 def test_the_result_of_a_part_is_final(wide: Node) -> None:
-    """The last test fails unless the first one ran before it, as it would in a run from the start."""
+    """The last test fails unless the first one ran before it."""
     text = "seen = []\ndef test_0(): seen.append(1)\ndef test_1(): pass\ndef test_2(): pass\n"
     text += "def test_3(): assert seen\n"
     id = submit(wide, {**zips.project("final", test_a=text), "final/testmesh.ini": "dist = load\n"})

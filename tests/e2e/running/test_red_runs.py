@@ -4,6 +4,7 @@ from __future__ import annotations
 import json
 import pathlib
 import signal
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Iterator
 
 import pytest
@@ -11,13 +12,13 @@ from described import check, described
 from gate import Gate
 from node import Node
 from plugin_runs import run, write
-from red_runs import Watcher, apart, distant_runner, in_a_pipe, on_a_terminal, submit
+from red_runs import Disturbed, Watcher, distant_runner, in_a_pipe, on_a_terminal, submit
 
 PASSES = "def test_passes(): pass\n"
 ORDER = "{'id': 1, 'items': ['a', '%s'], 'total': 30, 'currency': 'EUR'}"
 DIFFERENT = f"def test_dict():\n    assert {ORDER % 'b'} == {ORDER % 'c'}\n"
 DIFFERENCE = "{'items': ['a', 'b']} != {'items': ['a', 'c']}"
-LEAKS = "import os\ndef test_a(): os.environ['LEAK'] = '1'\n"
+IN_JUNIT = '<property name="passed_in_repeat" value="test_b.py"'
 HANG = {"cart.py": "import time\ndef change():\n    time.sleep(900)\n",
         "test_cart.py": "import cart\ndef test_before(): pass\ndef test_change(): cart.change()\n" + PASSES}
 STACK = "Main thread (most recent call last):\ntest_cart.py:3: in test_change\ncart.py:3: in change\n"
@@ -56,18 +57,6 @@ def test_a_failure_is_whole_before_its_module_ends(nodes: tuple[Node, Node], opt
     assert "comparison" not in find_test(front, id, "test_dict")
 
 
-def test_a_repeat_takes_a_failure_back(nodes: tuple[Node, Node]) -> None:
-    (front, runner), gate = nodes, Gate()
-    suffers = "import os\ndef test_b(): assert not os.getenv('LEAK')\n"
-    watcher = Watcher(front, submit(front, "leak", {"test_a.py": LEAKS, "test_b.py": suffers + gate.module}))
-    try:
-        watcher.wait_for("failing      test_b.py::test_b")
-    finally:
-        gate.open(runner)
-    assert watcher.finish() == 0
-    assert "not failed   test_b.py::test_b passed" in watcher.printed and "passed, with 1 caveat" in watcher.printed
-
-
 def test_each_cut_names_the_command_for_the_rest(front: Node) -> None:
     text = "".join(f"def test_{n}(): raise OSError('\\n'.join(f'{n}-{{k}}.' for k in range(50)))\n" for n in range(4))
     id = front.wait_done(submit(front, "long", {"test_a.py": text, "test_b.py": PASSES}))["id"]
@@ -95,17 +84,6 @@ def test_doctests_crashes_and_teardowns_show_their_cause(front: Node) -> None:
 
 
 # ---- hangs ----
-
-def test_a_hang_does_not_break_the_run_in_order(front: Node) -> None:
-    """The tests that lack test_a.py all raise one exception, which is shown once."""
-    needs = "import os\n" + "".join(f"def test_{number}(): os.environ['LEAK']\n" for number in range(30))
-    files = {**HANG, "test_a.py": LEAKS, "test_z.py": needs}
-    id = submit(front, "ordered", files, test_timeout_s=2)
-    assert in_a_pipe(front, "watch", id).stdout.count("failing      test_z.py") <= 1
-    for each in id, submit(front, "whole", files, test_timeout_s=2, dist="no"):
-        assert [row["code"] for row in front.wait_done(each)["caveats"]] == ["passed-in-repeat"]
-        assert [test["test"] for test in front.tests(each, outcome="failed")] == ["test_cart.py::test_change"]
-
 
 @pytest.mark.parametrize("others", [{}, {"test_a.py": PASSES, "test_z.py": PASSES}], ids=["alone", "shared"])
 @pytest.mark.parametrize("is_strict", [False, True])
@@ -237,18 +215,35 @@ def test_an_instructors_tests_have_neither_caveats_nor_stacks(front: Node, tmp_p
     assert "thread" not in json.dumps(find_test(front, json.loads(printed)["id"]))
 
 
-def test_a_pass_in_order_is_in_all_reports(tmp_path: pathlib.Path) -> None:
-    files = {"test_a.py": apart(LEAKS + "import time\ndef test_wait(): time.sleep(4)\n"),
-             "test_b.py": apart("import os\ndef test_b(): assert os.getenv('LEAK')\n"), "pytest.ini": ""}
-    folder, in_junit = write(tmp_path / "ordered", files), '<property name="passed_in_repeat" value="test_b.py"'
-    with distant_runner(tmp_path, slots=2) as (front, runner):
-        assert run(folder, f"--mesh={front.address}", "--junitxml=report.xml").returncode == 0
-        assert (folder / "report.xml").read_text().count(in_junit) == 1
-        id = front.get_json("/evaluation")["evaluations"][0]
+def test_a_pass_in_a_repeat_is_in_all_reports(tmp_path: pathlib.Path) -> None:
+    gate, disturbed = Gate(), Disturbed()
+    with distant_runner(tmp_path, repeats=True) as (front, runner):
+        id = submit(front, "busy", {"test_b.py": disturbed.module + gate.module})
+        watcher = Watcher(front, id)
+        try:
+            disturbed.pause(runner)
+            watcher.wait_for("failing      test_b.py::test_b")
+        finally:
+            gate.open(runner)
+        assert watcher.finish() == 0
+        assert "not failed   test_b.py::test_b passed" in watcher.printed and "passed, with 1 caveat" in watcher.printed
         assert [each["code"] for each in runner.wait_done(id)["caveats"]] == ["passed-in-repeat"]
-        assert front.get(f"/evaluation/{id}/junit.xml").body.decode().count(in_junit) == 1
+        assert front.get(f"/evaluation/{id}/junit.xml").body.decode().count(IN_JUNIT) == 1
+        (bars,) = front.get_json(f"/evaluation/{id}/timeline")["nodes"].values()
+        assert sum(bar.get("repeat_ms", 0) for bar in bars) >= 2000
         listed = in_a_pipe(front, "tests", "--flaky").stdout
-        assert "test_b.py had a failure that passed in a run in order" in listed and "flaky" not in listed
+        assert "test_b.py had a failure on a busy machine" in listed and "flaky" not in listed
         assert in_a_pipe(front, "tests", "--flaky", "--json").stdout == ""
         runner.stop()
         assert runner.start().get_json("/evaluation")["items"][0]["caveat_count"] == 1
+
+
+def test_the_plugin_takes_back_a_failure_that_passed_in_a_repeat(tmp_path: pathlib.Path) -> None:
+    disturbed = Disturbed()
+    folder = write(tmp_path / "busy", {"test_b.py": disturbed.module + "def test_wait(): time.sleep(2)\n"})
+    with distant_runner(tmp_path, repeats=True) as (front, runner), ThreadPoolExecutor() as pool:
+        running = pool.submit(run, folder, f"--mesh={front.address}", "--mesh-lenient", "--junitxml=report.xml")
+        disturbed.pause(runner)
+        done = running.result()
+    assert done.returncode == 0 and (folder / "report.xml").read_text().count(IN_JUNIT) == 1
+    assert "the failure of test_b.py::test_b above does not count: its module ran again" in done.stdout

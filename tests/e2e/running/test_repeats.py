@@ -6,8 +6,8 @@ import subprocess
 from typing import Any, Iterator
 
 import pytest
+from callers import Caller
 from front import Front
-from gate import Gate
 from mesh import Mesh
 from node import PROGRAM, Node, environment
 from plugin_runs import run, write
@@ -24,8 +24,13 @@ def tell(): print(PROCESS)
 LEAK = {"test_a.py": "import os\ndef test_a(): os.environ['LEAK'] = '1'\n",
         "test_b.py": "import os\ndef test_b():\n    print('its output')\n    assert 'LEAK' not in os.environ\n",
         "test_c.py": "def test_c(): pass\n"}
-ADVICE = "independent = yes in testmesh.ini avoids them"
-ANSWER = "1 failed so far. The mesh now checks whether the order of the modules matters"
+ADVICE = "the suite was divided among processes; if a test needs the tests before it, use "
+# test_a.py breaks test_default(), and test_rate() needs it.
+SHOP = {"shop.py": "RATES = {}\nCURRENCY = ['EUR']\n",
+        "test_a.py": "import shop, time\ndef test_dollar():\n    time.sleep(4)\n"
+                     "    shop.RATES['USD'] = 1.1\n    shop.CURRENCY[0] = 'USD'\n"}
+DEFAULT = "import shop, time\ndef test_default():\n    time.sleep(1)\n    assert shop.CURRENCY[0] == 'EUR'\n"
+RATE = "import shop, time\ndef test_rate():\n    time.sleep(1)\n    assert shop.RATES['USD'] == 1.1\n"
 
 
 def module(seconds: float, passes: bool = True) -> str:
@@ -65,19 +70,8 @@ def narrow(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
         yield node
 
 
-def test_the_timeline_has_a_first_run_that_did_not_count(narrow: Node) -> None:
-    id = submit(narrow, "gap", {"test_a.py": module(0), "test_b.py": module(2, False), "test_c.py": module(0.2)})
-    narrow.wait_done(id)
-    (bars,) = narrow.get_json(f"/evaluation/{id}/timeline")["nodes"].values()
-    assert sum(bar.get("repeat_ms", 0) for bar in bars) >= 1000
-
-
-def test_a_run_alone_is_recorded(narrow: Node) -> None:
-    assert summarise(finish(narrow, submit(narrow, "leak", LEAK))["test_b.py"]) == ("passed", ["alone"])
-
-
-@pytest.mark.parametrize("files, options", [(SETTING, {}), ({}, {"independent": True})])
-def test_an_independent_module_has_one_run(narrow: Node, files: dict[str, str], options: dict[str, bool]) -> None:
+@pytest.mark.parametrize("files, options", [({}, {}), ({}, {"strict": True}), (SETTING, {})])
+def test_a_module_has_one_run(narrow: Node, files: dict[str, str], options: dict[str, bool]) -> None:
     crash = {"test_bb.py": "import os\ndef test_crash(): os.abort()\ndef test_after(): pass\n"}
     id = submit(narrow, "leak", {**LEAK, **crash, **files}, **options)
     modules = finish(narrow, id)
@@ -95,7 +89,7 @@ def test_an_instructors_tests_are_never_independent(narrow: Node, tmp_path: path
     assert "not allowed with an instructor's tests" in client(narrow, project, "--tests", tests, "--independent")
 
 
-@pytest.mark.parametrize("options, processes", [({"strict": True}, 1), ({"independent": True}, 1),
+@pytest.mark.parametrize("options, processes", [({"strict": True}, 1), ({}, 1),
                                                 ({"strict": True, "pytest_args": ["--maxfail=0"]}, 2)])
 def test_only_maxfail_lets_a_final_failure_end_its_process(narrow: Node, options: dict[str, Any],
                                                            processes: int) -> None:
@@ -105,60 +99,41 @@ def test_only_maxfail_lets_a_final_failure_end_its_process(narrow: Node, options
     assert len({test["stdout"] for test in narrow.tests(id, detail=1)}) == processes
 
 
-def test_a_new_slow_module_of_a_lone_project_is_not_begun_again(narrow: Node) -> None:
+def test_a_slow_module_is_not_begun_again(narrow: Node) -> None:
     id = submit(narrow, "slow", {"conftest.py": CONFTEST, "test_a.py": module(0), "test_b.py": module(12)})
     assert summarise(finish(narrow, id)["test_b.py"]) == ("passed", [])
     assert len({test["stdout"] for test in narrow.tests(id, detail=1)}) == 1
 
 
-@pytest.mark.parametrize("is_strict", [False, True])
-def test_a_short_suite_runs_in_order(proxy: Node, is_strict: bool) -> None:
-    files = {"test_a.py": apart(LEAK["test_a.py"] + module(6)),
-             "test_b.py": apart(LEAK["test_b.py"].replace("not ", ""))}
-    id = submit(proxy, f"ordered-{is_strict}", files, strict=is_strict)
-    assert summarise(finish(proxy, id)["test_b.py"]) == ("passed", ["in-order"])
-    assert ADVICE not in str(proxy.evaluation(id))
+def test_two_red_runs_make_no_green(proxy: Node, tmp_path: pathlib.Path) -> None:
+    folder = write(tmp_path / "two-red-runs", {**SHOP, "test_b.py": DEFAULT + RATE})
+    for words in (), ("--dist", "no"):
+        said = client(proxy, folder, *words)
+        assert "test_b.py  1 passed, 1 failed" in said and " again" not in said, said
 
 
-@pytest.mark.parametrize("is_strict", [False, True])
-def test_a_quick_failure_does_not_repeat_a_long_suite(proxy: Node, is_strict: bool) -> None:
-    files = {"test_a.py": apart(module(0)), "test_b.py": apart(module(0, False)),
-             **{f"test_slow_{number}.py": apart(module(11)) for number in range(6)}}
-    result = finish(proxy, submit(proxy, f"long-{is_strict}", files, strict=is_strict))["test_b.py"]
-    assert (*summarise(result), result["attempts"]) == ("failed", [], 1)
+def test_a_printed_failure_counts(proxy: Node, tmp_path: pathlib.Path) -> None:
+    """Both later modules run in the process of test_a.py, or test_c.py does not."""
+    folder = write(tmp_path / "drops", {**SHOP, "test_b.py": DEFAULT, "test_c.py": RATE})
+    for words, failed in ((), "test_c.py::test_rate"), (("--mesh-dist=no",), "test_b.py::test_default"):
+        done = run(folder, f"--mesh={proxy.address}", *words)
+        assert done.returncode == 1 and f"\nFAILED {failed}" in done.stdout and " 1 failed, 2 passed" in done.stdout
+        assert "does not count" not in done.stdout and " again" not in done.stdout
 
 
-def test_a_session_fixture_counts_once_in_the_length_of_a_suite(proxy: Node) -> None:
+def test_a_session_fixture_does_not_divide_a_suite(proxy: Node) -> None:
     files = {"conftest.py": "import time, pytest\n@pytest.fixture(scope='session')\n"
                             "def books():\n    time.sleep(9)\n    return []\n",
              **{f"test_{n}.py": apart(f"def test_it(books): books.append({n})\n") for n in range(7)},
              "test_7.py": apart("def test_it(books): assert len(books) == 7\n")}
-    assert summarise(finish(proxy, submit(proxy, "ledger", files))["test_7.py"]) == ("passed", ["in-order"])
-
-
-def test_every_node_tells_the_counts_during_the_run_in_order(mesh: Mesh) -> None:
-    gate = Gate()
-    held = f"import os, time\ndef test_held():\n    while os.getenv('LEAK') and not {gate.is_open}: time.sleep(0.1)\n"
-    id = submit(mesh[0], "held", {"test_a.py": apart(LEAK["test_a.py"] + module(4, False)),
-                                  "test_b.py": apart(held + module(0, False))})
-    try:
-        mesh.wait(lambda: all("order_check" in node.evaluation(id) for node in mesh.nodes), "the check", 60)
-        for document in (node.evaluation(id) for node in mesh.nodes):
-            assert (document["status"], document["order_check"]["failed"]) == ("running", 2)
-            assert document["projects"]["held"]["failed"] < 2
-    finally:
-        gate.open(*mesh.nodes)
-    assert "order_check" not in mesh[0].wait_done(id)
-    bars = [bar for bars in mesh[0].get_json(f"/evaluation/{id}/timeline")["nodes"].values() for bar in bars]
-    assert {bar["module"]: bar.get("repeat_ms", 0) >= 4000 for bar in bars} == {"test_a.py": False, "test_b.py": True}
+    assert summarise(finish(proxy, submit(proxy, "ledger", files))["test_7.py"]) == ("passed", [])
 
 
 def test_a_project_can_ask_for_one_process(proxy: Node, tmp_path: pathlib.Path) -> None:
     files = {"testmesh.ini": "Dist = No  # the order matters\n", "test_a.py": apart(LEAK["test_a.py"] + module(2)),
              "test_b.py": apart(LEAK["test_b.py"].replace("not ", ""))}
     assert summarise(finish(proxy, submit(proxy, "whole", files))["test_b.py"]) == ("passed", [])
-    assert summarise(finish(proxy, submit(proxy, "split", files, dist="loadfile"))["test_b.py"]) == (
-        "passed", ["in-order"])
+    assert summarise(finish(proxy, submit(proxy, "split", files, dist="loadfile"))["test_b.py"]) == ("failed", [])
     files |= {"test_c.py": apart(module(0, False)), "test_d.py": apart(module(0))}
     said = run(write(tmp_path / "stops", files), f"--mesh={proxy.address}", "-x").stdout
     assert "1 failed, 4 passed" in said and " again" not in said
@@ -168,17 +143,30 @@ def test_a_project_can_ask_for_one_process(proxy: Node, tmp_path: pathlib.Path) 
     assert by_file == by_request and by_file[:2] == [4, 1]
 
 
-def test_both_clients_explain_a_costly_repeat(proxy: Node, tmp_path: pathlib.Path) -> None:
-    files = {"test_a.py": apart(module(5)), "test_b.py": apart(module(5, False))}
-    folder = write(tmp_path / "costly", files)
-    said = client(proxy, folder, "--strict")
-    assert said.index("failing      test_b.py::test_value") < said.index(ADVICE) and " again" not in said
-    assert said.index("assert False") < said.index(ANSWER) and said.count(ANSWER) == 1
-    said = run(folder, f"--mesh={proxy.address}", "-q").stdout
-    assert said.count(ANSWER) == said.count(ADVICE) == 1 and " again" not in said
-    plugin = run(folder, f"--mesh={proxy.address}", "--mesh-independent").stdout
-    for said in plugin, client(proxy, folder, "--independent"):
-        assert "1 failed" in said and " again" not in said and ANSWER not in said and ADVICE not in said
+def test_only_a_red_divided_run_names_one_process(proxy: Node, tmp_path: pathlib.Path) -> None:
+    def make(name: str, passes: bool = False) -> pathlib.Path:
+        """Each run has a new name, because modules that are known to be quick may share a process."""
+        return write(tmp_path / name, {"test_a.py": apart(module(0.5)), "test_b.py": apart(module(0.5, passes))})
+
+    mesh = f"--mesh={proxy.address}"
+    assert ADVICE not in client(proxy, make("short")) + run(make("short-too"), mesh).stdout
+    assert ADVICE not in client(proxy, make("green", True), "--dist", "loadfile")
+    said = client(proxy, make("red"), "--dist", "loadfile")
+    assert said.count(ADVICE) == 1 and ADVICE + "--dist no\n" in said and " again" not in said, said
+    for word in "-v", "-x":
+        said = run(make("red" + word), mesh, "--mesh-dist=loadfile", word).stdout
+        assert said.count(ADVICE) == 1 and ADVICE + "--mesh-dist=no\n" in said, said
+
+
+@pytest.mark.parametrize("mode", ["mirror", "detect"])
+def test_workers_divide_a_short_suite(proxy: Node, tmp_path: pathlib.Path, mode: str) -> None:
+    """The divided run comes first, because modules that are known to be quick may share a process."""
+    folder = write(tmp_path / f"workers-{mode}", {"pytest.ini": "", "test_a.py": apart(LEAK["test_a.py"] + module(1)),
+                                                  "test_b.py": apart(LEAK["test_b.py"].replace("not ", ""))})
+    caller = Caller(tmp_path / "caller", "pytest", "pytest-xdist")
+    for words, code in (("-n2", "--dist=loadfile"), 1), ((), 0):
+        done = caller.run(folder, f"--mesh={proxy.address}", f"--mesh-mode={mode}", *words)
+        assert done.returncode == code, done.stdout + done.stderr
 
 
 def test_a_known_long_suite_is_prepared_on_both_nodes_at_once(mesh: Mesh) -> None:

@@ -94,8 +94,7 @@ def test_one_error_of_several_modules_is_shown_once(front: Node) -> None:
     printed = watch(front, {**files, "depot.py": "", "test_good.py": PASSES})
     assert printed.count("cannot import name 'count'") == 1 and "3 tests" not in printed
     assert all(path in printed for path in files)
-    assert [line for line in printed.splitlines() if " again" in line] == [
-        "repeats: 3 modules ran again, which changed no outcome"]
+    assert " again" not in printed
     assert re.match(r"1 passed, 3 collection errors in [\d.]+ s; mark ", printed.splitlines()[-1])
     assert "\nall " in in_a_pipe(front, "watch").stdout
 

@@ -55,12 +55,11 @@ def test_a_student_sees_no_reason_of_a_hidden_test(node: Node) -> None:
 @pytest.mark.ci
 @pytest.mark.parametrize("strict", [False, True])
 def test_a_warning_filter_reaches_all_later_modules(node: Node, strict: bool) -> None:
-    """The modules are so large that the suite would otherwise be divided."""
     files = {f"a/test_{name}.py": "from unittest import TestSuite\n" + PASSES % 1 + "#\n" * 200000 for name in "bcde"}
     files["a/test_a.py"] = "import sys, warnings\nif not sys.warnoptions:\n    warnings.simplefilter('error')\n"
-    options = ("options", None, None, json.dumps({"strict": strict}).encode())
+    options = ("options", None, None, json.dumps({"strict": strict, "dist": "loadfile"}).encode())
     project = node.wait_done(node.submit(zips.of_files(files), fields=[options]))["projects"]["a"]
-    assert project["errors"] == 4 and "one process, because importing test_a.py" in str(project["notes"]), project
+    assert project["errors"] == 4 and "one process" not in str(project["notes"]), project
 
 
 @pytest.mark.ci

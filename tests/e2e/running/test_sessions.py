@@ -76,22 +76,6 @@ def test_a_free_slot_takes_over_what_a_session_has_not_begun(tmp_path: pathlib.P
     assert {row["outcome"] for row in rows.values()} == {"passed"}
 
 
-def test_modules_that_need_an_earlier_one_share_one_run_from_the_start(tmp_path: pathlib.Path) -> None:
-    """Large files are taken for long ones, so each has a session of its own. A test prints which process it is in."""
-    padding = "#" * 500_000 + "\n"
-    needs = padding + "import builtins\ndef test(): print(builtins.process)"
-    first = padding + "import builtins, uuid\ndef test(): builtins.process = uuid.uuid4().hex; print(builtins.process)"
-    files = zips.project("ordered", test_0=first, test_1=needs, test_2=needs, test_3=needs)
-    with Node(tmp_path, "--slots", "4", is_warm=True) as node:
-        id = node.submit(zips.of_files(files))
-        rows = node.wait_done(id)["module_results"]["ordered"]
-        tests = sorted(node.tests(id, detail=1), key=lambda test: test["module"])
-    assert [row["outcome"] for row in rows.values()] == ["passed"] * 4
-    assert len({test["stdout"] for test in tests[1:]} - {tests[0]["stdout"]}) == 1
-    assert ["lacked the files before" in rows[name].get("repeated", "") for name in sorted(rows)] == [
-        False, True, True, True]
-
-
 @pytest.mark.soak
 def test_a_costly_start_does_not_keep_a_session_beyond_the_drain(tmp_path: pathlib.Path) -> None:
     """Five times the start is more than the drain timeout, and so are the modules."""

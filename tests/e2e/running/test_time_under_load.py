@@ -6,24 +6,20 @@ import os
 import re
 import signal
 import subprocess
-import time
 from collections.abc import Iterator
 from pathlib import Path
 
-import processes
 import pytest
 import shims
 import zips
-from gate import Gate
 from mesh import Mesh
 from node import SANITIZED, Node
-from red_runs import apart
+from red_runs import REPEATS, Disturbed, find_dozers, freeze
 
 pytestmark = pytest.mark.ci
 
 CORES = sorted(os.sched_getaffinity(0))[:2]
 NOBODY = 65534
-REPEATS = {"TESTMESH_NO_REPEAT": None}
 
 TOOLS = """\
 import multiprocessing
@@ -81,25 +77,6 @@ def read_repeats(node: Node) -> str:
     return "\n".join(re.findall(r'module_repeated.* module=\d+ ([^"\n]*)', Path(node.log).read_text()))
 
 
-def find_dozers(node: Node, name: str = "dozes") -> set[int]:
-    found = set()
-    for pid in processes.descendants(node.pid):
-        with contextlib.suppress(OSError):
-            if Path(f"/proc/{pid}/comm").read_text() == name + "\n":
-                found.add(pid)
-    return found
-
-
-def freeze(node: Node, seconds: float) -> None:
-    """Stops the node and all its descendants for a while."""
-    stopped = [node.pid, *processes.descendants(node.pid)]
-    for number, wait_s in (signal.SIGSTOP, seconds), (signal.SIGCONT, 0):
-        for pid in stopped:
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, number)
-        time.sleep(wait_s)
-
-
 def pause(node: Node, dozers: int, seconds: float) -> None:
     """Freezes the node, once so many tests are in doze()."""
     node.wait_until(lambda: len(find_dozers(node)) == dozers, "the tests run", pause=0.02)
@@ -150,49 +127,37 @@ def test_a_pause_that_begins_in_a_sample_is_no_timeout(tmp_path: Path, test_s: i
         assert read_marks(node, id) == {"steady": 20}
 
 
-@pytest.mark.parametrize("options, repeats", [([], ["load"]), (["--no-repeat"], [])], ids=["default", "no-repeat"])
-def test_a_disturbed_failure_in_a_long_suite(tmp_path: Path, options: list[str], repeats: list[str]) -> None:
-    """When test_1.py fails, the suite still seems short. Modules of this size get a slot each. The long ones sleep
-    in steps, because the pause would be subtracted from a single sleep, and could make the suite short."""
-    bodies = ["pass", "work.doze(40); assert False", *["work.doze(220, 'long')"] * 6]
-    files = {f"long/test_{number}.py": f"import work\ndef test_it(): {body}\n" + "#" * 600_000
-             for number, body in enumerate(bodies)}
-    with start_node(tmp_path, CORES, "--slots", "8", *options) as node:
-        id = node.submit(zips.of_files({**files, "long/work.py": TOOLS + "    pass\n"}))
-        pause(node, 1, 2)
-        result = node.wait_done(id)["module_results"]["long"]["test_1.py"]
-        assert (result["outcome"], list(result.get("repeats", ()))) == ("failed", repeats)
-        assert repeats or result["attempts"] == 1
+@pytest.mark.parametrize("message, flags, options, outcome", [
+    pytest.param("too slow", [], {}, "passed", id="about-time"),
+    pytest.param("wrong", [], {}, "failed", id="plain"),
+    pytest.param("too slow", [], {"strict": True}, "failed", id="strict"),
+    pytest.param("too slow", [], {"independent": True}, "failed", id="independent"),
+    pytest.param("too slow", ["--no-repeat"], {}, "failed", id="no-repeat")])
+def test_load_repeats_only_an_own_failure_about_time(tmp_path: Path, message: str, flags: list[str],
+                                                     options: dict[str, bool], outcome: str) -> None:
+    disturbed = Disturbed(message)
+    with start_node(tmp_path, CORES, *flags) as node:
+        id = node.submit(zips.of_files({"own/test_b.py": disturbed.module}),
+                         fields=[("options", None, None, json.dumps(options).encode())])
+        disturbed.pause(node)
+        result = node.wait_done(id)["module_results"]["own"]["test_b.py"]
+        assert (result["outcome"], list(result.get("repeats", ()))) == (outcome, ["load"] * (outcome == "passed"))
 
 
-@pytest.mark.parametrize("check, outcome, runs", [
-    pytest.param("assert False, (object(), tmp_path)", "failed", 2, id="alike"),
-    pytest.param("assert False, hasattr(work, 'leak')", "failed", 3, id="changed"),
-    pytest.param("assert is_calm; assert hasattr(work, 'leak')", "passed", 3, id="hidden-by-load")])
-def test_load_repeats_the_order_only_if_it_matters(tmp_path: Path, check: str, outcome: str, runs: int) -> None:
-    gate = Gate()
-    bodies = {"a": "work.leak = 1; work.doze(30, 'first')",
-              "b": f"work.doze(20); is_calm = {gate.is_open}; {check}"}
-    files = {f"short/test_{name}.py": apart(f"import os, work\ndef test_it(tmp_path): {body}\n")
-             for name, body in bodies.items()}
-    sleepers: set[int] = set()
-    paused: set[int] = set()
+@pytest.mark.parametrize("is_given", [False, True], ids=["own", "given"])
+def test_a_repeat_in_an_undivided_suite_follows_the_earlier_modules(tmp_path: Path, is_given: bool) -> None:
+    """An instructor's module must also fail alone."""
+    tests = {"tests/test_a.py": "import os, work\ndef test_a(): os.environ['LEAK'] = '1'\n",
+             "tests/test_b.py": f"import os\n{CALLS}def test_needs_a(): assert os.getenv('LEAK')\n"}
+    files = {"work.py": TOOLS + "    within(2.9, doze, 20)\n", **({} if is_given else tests)}
+    fields = [("tests", "tests.zip", "application/zip", zips.of_files(tests))] * is_given
     with start_node(tmp_path, CORES, "--slots", "2") as node:
-        id = node.submit(zips.of_files({**files, "short/work.py": TOOLS + "    pass\n"}))
-
-        def disturb() -> bool:
-            sleepers.update(find_dozers(node, "first"))
-            if read_repeats(node):
-                gate.open(node)
-            elif new := find_dozers(node) - paused:
-                paused.update(new)
-                pause(node, 1, 2)
-            return bool(node.evaluation(id)["status"] == "done")
-
-        node.wait_until(disturb, "the end", pause=0.02)
-        result = node.wait_done(id)["module_results"]["short"]["test_b.py"]
-        assert (result["outcome"], set(result["repeats"])) == (outcome, {"in-order", "alone", "load"})
-        assert len(sleepers) == runs
+        id = node.submit(zips.of_files({"ana/" + path: text for path, text in files.items()}), fields=fields)
+        if is_given:
+            pause_both_runs(node, 3)
+        else:
+            pause(node, 1, 3)
+        assert read_marks(node, id) == {"ana": 20} and "paused" in read_repeats(node)
 
 
 @pytest.mark.soak

@@ -153,13 +153,6 @@ def test_the_tests_behind_a_crash_run(node: Node, tmp_path: pathlib.Path, words:
                                       "test_after": "passed", "test_ok": "passed"}
 
 
-def test_a_skip_does_not_replace_a_failure(node: Node, tmp_path: pathlib.Path) -> None:
-    skips = ("import pytest\nimport state\n\n\ndef test_use():\n    if not state.made:\n        pytest.skip('alone')\n"
-             "    assert 1 == 2\n")
-    ran = run(node, write(tmp_path, {**SPOILED, "test_b.py": skips}), "--dist", "no")
-    assert (ran.code, ran.counts, ran.project["nota"]) == (1, (1, 1, 0), 10), ran.text
-
-
 def test_a_file_without_tests_leaves_no_note(node: Node, tmp_path: pathlib.Path) -> None:
     ran = run(node, write(tmp_path, {"test_a.py": PASSES, "test_helpers.py": "LIMIT = 3\n"}))
     assert (ran.code, ran.project["notes"]) == (0, []) and "no_tests" not in ran.text, ran.text
@@ -175,14 +168,11 @@ def test_a_retry_counts_only_if_it_passed(node: Node, tmp_path: pathlib.Path) ->
 
 # ---- the two modes ----
 
-def test_only_the_default_mode_counts_a_pass_alone(node: Node, tmp_path: pathlib.Path) -> None:
-    project = write(tmp_path, SPOILED)
-    lenient = run(node, project)
-    assert (lenient.code, lenient.counts) == (0, (2, 0, 0)), lenient.text
-    assert "passed when their module ran alone: 1" in lenient.project["notes"][0] and "runs alone" in lenient.text
-    assert b'name="passes_only"' in node.get(f"/evaluation/{lenient.id}/junit.xml").body
-    strict = run(node, project, "--strict")
-    assert (strict.code, strict.counts) == (1, (1, 1, 0)), strict.text
+@pytest.mark.parametrize("words", [(), ("--strict",)], ids=["default", "strict"])
+def test_a_failure_that_another_module_causes_stands(node: Node, tmp_path: pathlib.Path,
+                                                     words: tuple[str, ...]) -> None:
+    ran = run(node, write(tmp_path, SPOILED), *words)
+    assert (ran.code, ran.counts) == (1, (1, 1, 0)), ran.text
 
 
 def test_a_package_that_cannot_be_installed_is_an_error_in_strict_mode(node: Node, tmp_path: pathlib.Path) -> None:

@@ -8,7 +8,7 @@ import pytest
 from browser import Browser, check_accessible, choose, press, write
 from gate import Gate
 from node import Node
-from red_runs import LOGS, SILENT, apart, distant_runner, submit
+from red_runs import LOGS, SILENT, Disturbed, distant_runner, in_a_pipe, submit
 
 
 @pytest.fixture(scope="module")
@@ -17,25 +17,25 @@ def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Node, Node
         yield made
 
 
-def test_a_failure_appears_at_once_and_is_taken_back(chromium: Browser, nodes: tuple[Node, Node]) -> None:
-    (front, runner), gate = nodes, Gate()
-    id = submit(front, "leak", {"test_a.py": "import os\ndef test_a(): os.environ['LEAK'] = '<b>'\n",
-                                "test_b.py": "import os\ndef test_b(): assert not os.getenv('LEAK')\n" + gate.module})
-    page = chromium.open(f"http://{front.address}/run/{id}/leak")
-    try:
-        page.locator(".early .message", has_text="assert not '<b>'").wait_for()
+def test_a_failure_appears_at_once_and_is_taken_back(chromium: Browser, tmp_path: pathlib.Path) -> None:
+    gate, disturbed = Gate(), Disturbed("<b> is too slow")
+    with distant_runner(tmp_path, repeats=True) as (front, runner):
+        id = submit(front, "busy", {"test_a.py": "def test_a(): pass\n", "test_b.py": disturbed.module + gate.module})
+        disturbed.pause(runner)
+        page = chromium.open(f"http://{front.address}/run/{id}/busy")
+        page.locator(".early .message", has_text="<b> is too slow").wait_for()
         page.get_by_text(f"for over 10 s: test_b.py::test_{gate.name[-8:]}").wait_for()
         widths = page.eval_on_selector_all(".progress i", "parts => parts.map(part => parseFloat(part.style.width))")
         assert sum(widths) <= 50
         check_accessible(page, ("light", "dark"))
-    finally:
         gate.open(runner)
-    page.get_by_text("passed, with 1 caveat").wait_for()
-    page.get_by_text("failed at first").wait_for()
-    assert page.inner_text(".early") == "test_b.py::test_b failed at first, but not in the run that counts."
-    assert "test_b.py had a failure" in page.inner_text(".caveat")
-    chromium.open(f"http://{front.address}/").get_by_text("passed, with 1 caveat").wait_for()
-    chromium.check_quiet()
+        page.get_by_text("passed, with 1 caveat").wait_for()
+        page.get_by_text("failed at first").wait_for()
+        page.locator(".timeline path.repeat").wait_for()
+        assert page.inner_text(".early") == "test_b.py::test_b failed at first, but not in the run that counts."
+        assert "test_b.py had a failure" in page.inner_text(".caveat")
+        chromium.open(f"http://{front.address}/").get_by_text("passed, with 1 caveat").wait_for()
+        chromium.check_quiet()
 
 
 def test_a_card_has_the_log_and_remarks_follow_it(chromium: Browser, nodes: tuple[Node, Node]) -> None:
@@ -49,22 +49,6 @@ def test_a_card_has_the_log_and_remarks_follow_it(chromium: Browser, nodes: tupl
     assert log.bounding_box()["y"] < page.get_by_text("Environment: ").bounding_box()["y"]
     check_accessible(page, ("light", "dark"))
     chromium.check_quiet()
-
-
-def test_the_answer_comes_before_the_run_in_order(chromium: Browser, tmp_path: pathlib.Path) -> None:
-    gate = Gate()
-    files = {"test_a.py": apart("import os, time\ndef test_a(): os.environ['LEAK'] = '1'; time.sleep(4)\n"),
-             "test_b.py": apart("import os, time\ndef test_b():\n"
-                                f"    while os.getenv('LEAK') and not {gate.is_open}: time.sleep(0.1)\n    assert 0\n")}
-    with distant_runner(tmp_path, slots=2) as (front, runner):
-        page = chromium.open(f"http://{front.address}/run/{submit(front, 'red', files)}/red")
-        page.get_by_text("1 failed so far").wait_for()
-        page.locator(".early .message", has_text="assert 0").wait_for()
-        gate.open(runner)
-        page.locator(".timeline path.repeat").wait_for()
-        page.get_by_text("failed so far").wait_for(state="detached")
-        check_accessible(page, ("light", "dark"))
-        chromium.check_quiet()
 
 
 def test_a_wait_has_its_reason(chromium: Browser, tmp_path: pathlib.Path) -> None:
@@ -90,14 +74,14 @@ def test_a_hang_has_its_line(chromium: Browser, nodes: tuple[Node, Node]) -> Non
 
 
 @pytest.mark.parametrize("option", ["Strict", "Independent"])
-def test_the_form_can_let_a_failure_stand(chromium: Browser, nodes: tuple[Node, Node], option: str,
-                                          tmp_path: pathlib.Path) -> None:
-    write(tmp_path, {"test_a.py": "import os\ndef test_a(): os.environ['LEAK'] = '1'\n",
-                     "test_b.py": "import os\ndef test_b(): assert not os.getenv('LEAK')\n"})
+def test_the_form_sends_its_option(chromium: Browser, nodes: tuple[Node, Node], option: str,
+                                   tmp_path: pathlib.Path) -> None:
+    write(tmp_path, {"test_a.py": "def test_a(): assert False\n"})
     page = chromium.open(f"http://{nodes[0].address}/")
     choose(page, "A zip of your projects", *tmp_path.glob("*.py"))
     page.get_by_text("More options").click()
     page.get_by_label(option).check()
     press(page, "Run")
     page.get_by_text("What failed").wait_for()
+    assert option.lower() in in_a_pipe(nodes[0], "show", "--recipe").stdout
     chromium.check_quiet()

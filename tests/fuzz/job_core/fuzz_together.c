@@ -56,8 +56,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     expect(together.now <= MODULES && together.over_count <= MODULES);
     struct job_end end = {.struck = data[0] & 1 ? JOB_LIMIT_WALL : JOB_LIMIT_NONE};
-    bool is_strict = data[0] & 4;
-    verdict_join(&together.modules[1].verdict, &together.modules[0].verdict, is_strict, &end);
+    verdict_join(&together.modules[1].verdict, &together.modules[0].verdict, &end);
     check(&together.modules[1].verdict, &end);
     struct verdict_fault fault = {0};
     verdict_take_fault(&process, &end, "words", &fault);

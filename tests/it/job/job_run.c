@@ -6,9 +6,9 @@
  *             [--kind run|discover|compile|describe] [--script FILE [--input FILE] [--apart]]
  *             [--output DIR] [--unsandboxed] [--cold] [--preload-bytes N] [--preload-idle-ms N]
  *             [--slots N] [--wall-ms N] [--cpu-ms N] [--memory N] [--tmp N] [--output-bytes N]
- *             [--cancel-ms N] [--arg ARG]… [--module PATH]… [--together [--before N] [--known-ms
+ *             [--cancel-ms N] [--arg ARG]… [--module PATH]… [--together [--before N] [--whole-ms
  * N] [--taken PATH]…]      taken: run elsewhere, as is known when the first one has its turn
- *             [--strict] [--undivided] [--variable NAME=VALUE]…
+ *             [--strict] [--undivided] [--from-start] [--graded] [--variable NAME=VALUE]…
  *             [--given [--has-settings] [--own-plugins] [--given-file PATH]…
  *              [--test-timeout-ms N] [--import-ms N] [--seed N] [--points NAME=MILLI|@MARKER=MILLI]…]
  */
@@ -52,10 +52,11 @@ static struct {
     unsigned progress;
     bool together;
     bool is_wanted;
-    enum session_order order;
+    bool is_from_start;
+    bool has_given_tests; /* for the repeats; also with --given */
     bool serves;
     size_t before; /* modules that others have had */
-    uint32_t known_ms;
+    uint32_t whole_ms;
     unsigned turns[MODULES_MAX];
     struct session *session;
     struct event *look;
@@ -287,8 +288,9 @@ static void on_turn(void *arg, size_t module)
     run.taken_count = 0;
 }
 
-static void on_waits(void *arg, size_t module)
+static void on_waits(void *arg, size_t module, uint32_t cause)
 {
+    (void)cause;
     (void)arg;
     (void)module;
 }
@@ -311,11 +313,10 @@ static void on_over(void *arg, size_t module, struct job_result *result)
                  result);
 }
 
-static void on_left(void *arg, size_t module, bool is_deferred)
+static void on_left(void *arg, size_t module)
 {
     (void)arg;
-    printf("{\"module\": \"%s\", \"outcome\": \"%s\"}\n", run.modules[run.before + module],
-           is_deferred ? "deferred" : "left");
+    printf("{\"module\": \"%s\", \"outcome\": \"left\"}\n", run.modules[run.before + module]);
 }
 
 static void on_session_done(void *arg)
@@ -343,24 +344,21 @@ static void on_look(evutil_socket_t fd, short what, void *arg)
 static void start_session(void)
 {
     static const struct session_callbacks session_callbacks = {
-        on_turn, NULL, on_waits, on_session_progress, on_over, on_left, on_session_done, NULL, NULL};
-    uint32_t *known_ms = mem_new_array(run.module_count, sizeof *known_ms);
+        on_turn, on_waits, on_session_progress, on_over, on_left, on_session_done, NULL, NULL};
     size_t *places = mem_new_array(run.module_count, sizeof *places);
-    for (size_t i = 0; i < run.module_count; i++) {
-        known_ms[i] = run.known_ms;
+    for (size_t i = 0; i < run.module_count; i++)
         places[i] = run.before + i;
-    }
     struct session_spec spec = {.job = &run.spec,
                                 .suite = run.modules,
-                                .known_ms = known_ms,
                                 .suite_count = run.module_count,
                                 .modules = places,
                                 .module_count = run.module_count - run.before,
-                                .order = run.order};
+                                .whole_ms = run.whole_ms,
+                                .is_from_start = run.is_from_start,
+                                .has_given_tests = run.has_given_tests || run.spec.given};
     run.session = session_start(run.base, run.engine, &spec, &session_callbacks, NULL);
     run.look = event_new(run.base, -1, EV_PERSIST, on_look, run.session);
     event_add(run.look, &(struct timeval){.tv_usec = 100000});
-    free(known_ms);
     free(places);
     if (run.cancel_ms > 0)
         event_base_once(run.base, -1, EV_TIMEOUT, on_cancel_all, run.session,
@@ -516,12 +514,12 @@ static void take_options(int argc, char **argv, struct engine_config *config)
             run.is_wanted = true;
             continue;
         }
-        if (strcmp(name, "--may-defer") == 0) {
-            run.order = SESSION_DEFERS;
+        if (strcmp(name, "--graded") == 0) {
+            run.has_given_tests = true;
             continue;
         }
         if (strcmp(name, "--from-start") == 0) {
-            run.order = SESSION_FROM_START;
+            run.is_from_start = true;
             continue;
         }
         if (strcmp(name, "--strict") == 0) {
@@ -555,8 +553,8 @@ static void take_options(int argc, char **argv, struct engine_config *config)
             config->preload_idle_ms = (uint64_t)atol(value);
         else if (strcmp(name, "--before") == 0)
             run.before = (size_t)atol(value);
-        else if (strcmp(name, "--known-ms") == 0)
-            run.known_ms = (uint32_t)atol(value);
+        else if (strcmp(name, "--whole-ms") == 0)
+            run.whole_ms = (uint32_t)atol(value);
         else if (strcmp(name, "--cancel-ms") == 0)
             run.cancel_ms = atol(value);
         else if (!take_number(name, value) && !take_text(name, value, config) &&

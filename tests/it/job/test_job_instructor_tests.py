@@ -458,7 +458,8 @@ def test_a_mark_does_not_depend_on_where_the_session_was_cut(jail, elsewhere):
     """, "tests/test_c.py": "def test_never(): assert 0"}.items():
         jail.write(name, text)
     asked = [word for name in "abc" for word in ("--module", f"tests/test_{name}.py")]
-    found = {each["module"]: each for each in jail.run(*asked, "--given", "--together", "--before", elsewhere)}
+    options = ("--given", "--together", "--before", elsewhere, "--from-start")  # as a node does before the division
+    found = {each["module"]: each for each in jail.run(*asked, *options)}
     assert functions(found["tests/test_b.py"], "test_behind", "test_apart", "test_never") == {
         "test_behind": (1, 0), "test_apart": (1, 0), "test_never": (0, 1)}
     assert functions(found["tests/test_c.py"], "test_never") == {"test_never": (0, 1)}

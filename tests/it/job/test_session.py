@@ -1,4 +1,4 @@
-"""Several modules of a project in one session: what passes with the others has passed, the others run alone."""
+"""Several modules of a project in one session. With --graded, those that fail run again alone."""
 from __future__ import annotations
 
 from typing import Any
@@ -49,6 +49,36 @@ def test_what_is_printed_is_each_modules_own(runner: Any) -> None:
         assert f"test_{name}.py" in output and "\x1e" not in output
 
 
+@pytest.mark.parametrize("mode", [(), ("--strict",)], ids=["default", "strict"])
+def test_the_output_of_a_module_shows_its_own_failures(jail: Any, mode: tuple[str, ...]) -> None:
+    found = together(jail, {
+        "test_a.py": "def test():\n    print('said', 'by a')\n    assert 1 + 1 == 3",
+        "test_b.py": "import nothing_like_that",
+        "test_c.py": "def test(): print('said', 'by c')",
+        "test_d.py": "def test(): assert 2 + 2 == 5",
+    }, *mode)
+    texts = ("assert 1 + 1 == 3", "said by a", "nothing_like_that", "said by c", "assert 2 + 2 == 5")
+    assert {name: [text for text in texts if text in result["output"]] for name, result in found.items()} == {
+        "test_a.py": ["assert 1 + 1 == 3", "said by a"], "test_b.py": ["nothing_like_that"], "test_c.py": [],
+        "test_d.py": ["assert 2 + 2 == 5"]}
+
+
+def test_a_limit_is_named_only_for_the_module_that_met_it(jail: Any) -> None:
+    fails = "def test(): assert 0"
+    fills = "import os\ndef test(): assert os.system('head -c 40000000 /dev/zero > /tmp/large') == 0\n" \
+            "def test_cleans(): os.remove('/tmp/large')"
+    found = together(jail, {"test_a.py": fails, "test_b.py": fills, "test_c.py": fails}, "--tmp", 16 << 20)
+    assert set(outcomes(found).values()) == {"failed"}
+    assert [result["limit"] for result in found.values()] == [None, "tmp", None]
+    assert "--module-disk" in found["test_b.py"]["cases"][0]["message"]
+
+
+def test_modules_that_pytest_passes_over_do_not_count_as_empty(jail: Any) -> None:
+    jail.write("pytest.ini", "[pytest]\naddopts = --collect-only\n")
+    found = together(jail, dict.fromkeys(("test_a.py", "test_b.py"), "def test(): pass"))
+    assert outcomes(found) == {"test_a.py": "error", "test_b.py": "error"}
+
+
 def test_the_better_of_both_runs_counts(runner: Any) -> None:
     found = together(runner, {
         "test_a.py": "count = 0\ndef test():\n    global count\n    count += 1",
@@ -61,7 +91,7 @@ def test_the_better_of_both_runs_counts(runner: Any) -> None:
                 assert test_a.count == 1
             def test_never(): assert 0
         """,
-    })
+    }, "--graded")
     assert outcomes(found) == {"test_a.py": "passed", "test_b.py": "failed"}
     assert [(case["outcome"], case.get("passes_only")) for case in found["test_b.py"]["cases"]] == [
         ("passed", None), ("passed", "alone"), ("passed", "together"), ("failed", None)]
@@ -77,7 +107,7 @@ def test_modules_that_spoil_it_for_others_cost_them_nothing(runner: Any) -> None
         "test_e.py": "def test(:",
         "test_f.py": "def test(): open('made.txt', 'w').close()",
         "test_g.py": "def test(): open('made.txt').close()",
-    })
+    }, "--graded")
     del found["calc.py"]
     assert outcomes(found) == {**{f"test_{name}.py": "passed" for name in "abcdfg"}, "test_e.py": "error"}
 
@@ -108,7 +138,7 @@ UNTIL_TOLD = {
 
 
 def test_a_session_whose_slot_is_wanted_leaves_the_rest(jail: Any) -> None:
-    found = together(jail, UNTIL_TOLD, "--wanted", "--known-ms", 60000)
+    found = together(jail, UNTIL_TOLD, "--wanted", "--whole-ms", 3000)
     assert outcomes(found) == {"test_a.py": "passed", "test_b.py": "passed", "test_c.py": "left", "test_d.py": "left"}
 
 
@@ -117,21 +147,20 @@ def test_a_failure_does_not_wait_for_the_end_of_a_long_session(jail: Any) -> Non
     assert outcomes(found) == {"test_a.py": "failed", "test_b.py": "passed", "test_c.py": "left", "test_d.py": "left"}
 
 
-def test_a_module_that_was_stopped_in_company_does_not_wait_either(jail: Any) -> None:
-    """It sleeps only among others. It gets 24 s there, so that the session outlasts five starts on a busy machine."""
+def test_a_module_that_meets_its_time_limit_gets_no_run_alone(jail: Any) -> None:
     slow = "import sys, time\ndef test(): time.sleep(3600 * ('test_b' in sys.modules))"
-    found = together(jail, {"test_a.py": slow, "test_b.py": "def test(): pass", "test_c.py": "def test(): pass"},
-                     "--known-ms", 8000)
-    assert outcomes(found) == {"test_a.py": "passed", "test_b.py": "left", "test_c.py": "left"}
+    found = together(jail, {"test_a.py": slow, "test_b.py": "def test(): pass"}, "--graded", "--wall-ms", 3000)
+    assert outcomes(found) == {"test_a.py": "timeout", "test_b.py": "passed"}
 
 
 IN_COMPANY = "import sys\ndef test(): assert {'test_a', 'test_b', 'test_c'} <= set(sys.modules)"
 
 
-def test_a_session_that_nobody_presses_runs_all_of_its_modules(jail: Any) -> None:
+@pytest.mark.parametrize("options", [(), ("--graded", "--wanted", "--whole-ms", 60000)], ids=["unwanted", "undivided"])
+def test_a_slow_module_stays_in_the_process_of_the_others(jail: Any, options: tuple[object, ...]) -> None:
     modules = {f"test_{name}.py": IN_COMPANY for name in "abc"}
-    modules["test_a.py"] += "; import time; time.sleep(10.5)"
-    assert set(outcomes(together(jail, modules, "--known-ms", 60000)).values()) == {"passed"}
+    modules["test_a.py"] += "; import time; time.sleep(11)"
+    assert set(outcomes(together(jail, modules, *options)).values()) == {"passed"}
 
 
 @pytest.mark.parametrize("body", ["time.sleep(11); yield", "yield; time.sleep(11)"], ids=["setup", "teardown"])
@@ -167,22 +196,6 @@ def test_other_modules_of_the_project_stay_out(runner: Any) -> None:
     assert counts(found["test_b.py"]) == {"passed": 1}
 
 
-def test_what_needs_modules_that_ran_elsewhere_gets_them(runner: Any) -> None:
-    modules = {
-        "test_a.py": "def test(): open('made.txt', 'w').close()",
-        "test_b.py": "def test(): pass",
-        "test_c.py": "def test(): open('made.txt').close()",
-        "test_d.py": "def test(): assert 0, 'as always'",
-    }
-    assert outcomes(together(runner, modules, "--before", 1, "--known-ms", 60000))["test_c.py"] == "failed"
-    assert outcomes(together(runner, modules, "--before", 1))["test_c.py"] == "passed"
-    found = together(runner, modules, "--before", 1, "--known-ms", 100)
-    assert outcomes(found) == {"test_b.py": "passed", "test_c.py": "passed", "test_d.py": "failed"}
-    assert "as always" in found["test_d.py"]["message"]
-    only_c = together(runner, modules, "--before", 2, "--known-ms", 100)
-    assert outcomes(only_c) == {"test_c.py": "passed", "test_d.py": "failed"}
-
-
 NEEDS_FIRST = {
     "test_a.py": "def test(): open('made.txt', 'w').close()",
     "test_b.py": "def test(): pass",
@@ -191,21 +204,17 @@ NEEDS_FIRST = {
 }
 
 
-@pytest.mark.parametrize("mode", [(), ("--strict",)], ids=["default", "strict"])
-def test_a_failure_in_a_part_is_deferred_to_a_run_from_the_start(jail: Any, mode: tuple[str, ...]) -> None:
-    assert outcomes(together(jail, NEEDS_FIRST, "--before", 1, "--may-defer", "--known-ms", 100, *mode)) == {
-        "test_b.py": "passed", "test_c.py": "deferred", "test_d.py": "deferred"}
+@pytest.mark.parametrize("mode", [(), ("--strict",), ("--graded",)], ids=["default", "strict", "graded"])
+def test_only_a_session_from_the_start_runs_the_earlier_modules(jail: Any, mode: tuple[str, ...]) -> None:
+    assert outcomes(together(jail, NEEDS_FIRST, "--before", 2, *mode)) == {"test_c.py": "failed", "test_d.py": "failed"}
     assert outcomes(together(jail, NEEDS_FIRST, "--before", 2, "--from-start", *mode)) == {
         "test_c.py": "passed", "test_d.py": "failed"}
 
 
-def test_only_a_module_that_lacked_others_of_a_short_suite_is_deferred(jail: Any) -> None:
-    def last(*options: object) -> str:
-        return outcomes(together(jail, NEEDS_FIRST, "--may-defer", *options))["test_d.py"]
-
-    assert last("--before", 3, "--known-ms", 100) == "deferred"
-    assert last("--before", 3, "--known-ms", 60000) == "failed"
-    assert last("--known-ms", 100) == "failed"
+def test_a_crash_costs_later_modules_of_an_instructor_no_predecessor(jail: Any) -> None:
+    modules = {**NEEDS_FIRST, "test_b.py": "import os\ndef test(): os.abort()"}
+    assert outcomes(together(jail, modules, "--graded", "--whole-ms", 60000)) == {
+        "test_a.py": "passed", "test_b.py": "crashed", "test_c.py": "passed", "test_d.py": "failed"}
 
 
 def test_a_run_from_the_start_that_ends_early_still_gives_results(jail: Any) -> None:
@@ -262,9 +271,10 @@ SPOILED = {
 }
 
 
-def test_a_strict_session_has_no_run_alone(jail: Any) -> None:
-    assert outcomes(together(jail, SPOILED)) == {"test_a.py": "passed", "test_b.py": "passed"}
-    assert outcomes(together(jail, SPOILED, "--strict")) == {"test_a.py": "passed", "test_b.py": "failed"}
+@pytest.mark.parametrize("options, outcome", [((), "failed"), (("--graded",), "passed"),
+                                              (("--graded", "--strict"), "failed")])
+def test_only_lenient_grading_has_a_run_alone(jail: Any, options: tuple[str, ...], outcome: str) -> None:
+    assert outcomes(together(jail, SPOILED, *options)) == {"test_a.py": "passed", "test_b.py": outcome}
 
 
 def test_an_undivided_session_runs_the_whole_suite(jail: Any) -> None:
@@ -274,14 +284,15 @@ def test_an_undivided_session_runs_the_whole_suite(jail: Any) -> None:
 
 def test_a_skip_alone_replaces_no_failure(jail: Any) -> None:
     skips = "import os, pytest\n@pytest.mark.skipif('not os.getenv(\"SPOILED\")')\ndef test(): assert 0"
-    assert outcomes(together(jail, {**SPOILED, "test_b.py": skips}))["test_b.py"] == "failed"
+    assert outcomes(together(jail, {**SPOILED, "test_b.py": skips}, "--graded"))["test_b.py"] == "failed"
 
 
-def test_a_strict_session_goes_on_after_a_crash(jail: Any) -> None:
+@pytest.mark.parametrize("mode", [(), ("--strict",)], ids=["default", "strict"])
+def test_a_session_goes_on_after_a_crash(jail: Any, mode: tuple[str, ...]) -> None:
     found = together(jail, {
         "test_a.py": "import os\ndef test_one(): pass\ndef test_two(): os.abort()\ndef test_three(): pass",
         "test_b.py": "def test(): pass",
-    }, "--strict")
+    }, *mode)
     assert outcomes(found) == {"test_a.py": "crashed", "test_b.py": "passed"}
     assert list(cases(found["test_a.py"]).values()) == ["passed", "error", "passed"]
     assert "SIGABRT" in found["test_a.py"]["message"]

@@ -540,7 +540,7 @@ static void of_two_runs_the_better_score_counts_once(void **unused)
         struct verdict together = verdict;
         run_for("took 2 s", 2, VISIBILITY_ALL);
         end = (struct job_end){0};
-        verdict_join(&verdict, &together, false, &end);
+        verdict_join(&verdict, &together, &end);
         judged();
         assert_int_equal(sum_of("test_a")->credit.earned, (score > 2 ? score : 2) * CREDIT_POINT);
         assert_int_equal(sum_of("test_a")->credit.visibility, VISIBILITY_NAME);

@@ -288,8 +288,6 @@ static void a_suite_that_dies_again_and_again_is_taken_apart(void **unused)
 
 static struct verdict_result result;
 static struct buf lines;
-static bool is_strict;
-
 /* `together` and alone: what each test came to, as runs_tests() has it. */
 static void joined(const char *first, const char *alone, struct job_end how, bool has_ended)
 {
@@ -308,7 +306,7 @@ static void joined(const char *first, const char *alone, struct job_end how, boo
     runs_tests(alone);
     process.ended = has_ended;
     process.exit_status = 1;
-    verdict_join(&process, before, is_strict, &how);
+    verdict_join(&process, before, &how);
     buf_clear(&lines);
     verdict_conclude(&process, &how, NULL, &lines, &result);
     verdict_fini(&process);
@@ -378,17 +376,6 @@ static void a_failure_stays_if_the_other_run_lacks_its_test(void **unused)
     expect_joined("x", "x-y", (struct job_counts){.passed = 1, .failed = 1});
     expect_joined("-y", "x", (struct job_counts){.passed = 1, .failed = 1});
     expect_joined("-y", "", (struct job_counts){.failed = 1});
-}
-
-static void a_failure_among_others_stands_in_strict_mode(void **unused)
-{
-    (void)unused;
-    is_strict = true;
-    expect_joined("-x", "x", (struct job_counts){.failed = 1});
-    expect_joined("-xy", "xyz", (struct job_counts){.passed = 1, .failed = 1});
-    expect_joined("x", "-x", (struct job_counts){.passed = 1}); /* it needs its predecessors */
-    expect_joined("~x", "-x", (struct job_counts){.failed = 1});
-    is_strict = false;
 }
 
 static void a_limit_that_struck_alone_takes_no_test_that_passed_before(void **unused)
@@ -489,7 +476,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_call_without_its_teardown_is_no_pass, begin, end),
         cmocka_unit_test_setup_teardown(a_failure_stays_if_the_other_run_lacks_its_test, begin,
                                         end),
-        cmocka_unit_test_setup_teardown(a_failure_among_others_stands_in_strict_mode, begin, end),
         cmocka_unit_test_setup_teardown(a_crash_is_a_fault_only_outside_of_a_modules_turn, begin,
                                         end),
         cmocka_unit_test_setup_teardown(our_own_failure_is_no_result, begin, end),

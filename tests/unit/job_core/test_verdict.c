@@ -546,7 +546,7 @@ static void a_test_says_that_the_disk_is_full(void **unused)
     phase_flagged(0, RECORD_TEARDOWN, RECORD_FAILED, RECORD_FLAG_NO_SPACE);
     assert_true(verdict.says_full);
     assert_null(verdict.tampered);
-    phase_flagged(0, RECORD_TEARDOWN, RECORD_FAILED, 4);
+    phase_flagged(0, RECORD_TEARDOWN, RECORD_FAILED, RECORD_FLAGS + 1);
     assert_non_null(verdict.tampered);
     judged_after((struct job_end){0});
 }

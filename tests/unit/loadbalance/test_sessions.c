@@ -630,85 +630,6 @@ static void wanted_modules_divide_no_project(void **unused)
         assert_true(job(i)->m == i && job(i)->session == 1);
 }
 
-/* ---- modules that need those before them ----------------------------------------------------- */
-
-static void defers(uint64_t node, struct work work)
-{
-    struct wire_ref ref = {.p = work.p, .m = work.m, .n = work.n};
-    says(node, &(struct wire_msg){
-                   .kind = WIRE_REFUSE,
-                   .refuse = {.eid = work.eval, .why = WORK_LACKS, .work = &ref, .work_count = 1}});
-}
-
-static void deferred_modules_share_one_run_from_the_start(void **unused)
-{
-    (void)unused;
-    struct work works[4];
-    peer(A, 4, 0);
-    peer(B, 4, 0);
-    given_equal_modules(4, 5000);
-    claim(A, 1, 4);
-    for (size_t i = 0; i < 4; i++) {
-        assert_int_equal(job(i)->order, WORK_MAY_DEFER);
-        works[job(i)->m] = assigned(i);
-    }
-    defers(A, works[3]);
-    defers(A, works[1]);
-    over(works[0]);
-    claim(B, 1, 4); /* the last one may be deferred, too */
-    assert_int_equal(assigned_count(), 0);
-    defers(A, works[2]);
-    claim(B, 1, 4);
-    assert_int_equal(assigned_count(), 3);
-    for (size_t i = 0; i < 3; i++) {
-        assert_int_equal(job(i)->m, i + 1);
-        assert_int_equal(job(i)->session, 1);
-        assert_int_equal(job(i)->order, WORK_FROM_START);
-    }
-    claim(A, 1, 4); /* a part of it would be a second such run */
-    assert_int_equal(assigned_count(), 0);
-    assert_int_equal(queue_stats(queue).lost, 0);
-}
-
-/* Two such runs at once would both run the modules of a bond. */
-static void beside_a_bond_there_is_one_run_from_the_start(void **unused)
-{
-    (void)unused;
-    struct work works[8];
-    peer(A, 8, 0);
-    peer(B, 8, 0);
-    evaluation(1);
-    given_a_project_with_bonds();
-    claim(A, 1, 8);
-    for (size_t i = 0; i < countof(works); i++)
-        works[job(i)->m] = assigned(i);
-    for (size_t m = 0; m < 4; m++)
-        over(works[m]);
-    for (size_t m = 4; m < countof(works); m++)
-        defers(A, works[m]);
-    static const uint64_t peers[] = {A, B};
-    for (size_t at = 0; at < countof(peers); at++) {
-        claim(peers[at], 1, 8);
-        assert_int_equal(assigned_count(), 4);
-        for (size_t i = 0; i < 4; i++)
-            assert_true(job(i)->session == 1 && job(i)->order == WORK_FROM_START);
-        lost(peers[at], QUEUE_DIED);
-    }
-}
-
-static void a_deferred_module_resumes_with_the_last_result(void **unused)
-{
-    (void)unused;
-    peer(A, 2, 0);
-    given_equal_modules(2, 5000);
-    claim(A, 1, 2);
-    struct work first = assigned(0);
-    defers(A, assigned(1));
-    assert_int_equal(queue_left(queue, 1).modules, 0);
-    over(first);
-    assert_int_equal(queue_left(queue, 1).modules, 1);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -744,9 +665,6 @@ int main(void)
         TOLD(only_nodes_that_have_the_project_take_over),
         TOLD(a_guess_that_was_too_low_is_divided_later),
         TOLD(only_what_had_begun_is_suspected_of_a_nodes_death),
-        TOLD(deferred_modules_share_one_run_from_the_start),
-        TOLD(beside_a_bond_there_is_one_run_from_the_start),
-        TOLD(a_deferred_module_resumes_with_the_last_result),
         TOLD(a_beat_tells_what_has_begun),
         TOLD(the_time_limit_counts_from_its_beginning),
     };

@@ -22,7 +22,6 @@ static void lost_modules_are_detected(void **unused)
     struct queue_project *started = start_project();
     assert_breaks(started->heap_count, 1, "a waiting module cannot be claimed");
     assert_breaks(started->modules[0].run, NULL, "a running module has no attempt");
-    assert_breaks(started->modules[1].state, TASK_DEFERRED, "a deferred module would never resume");
     assert_breaks(queue->evals[0]->links[0]->bits[0], LINK_READY,
                   "a node cannot claim a project that it has");
 }

@@ -256,6 +256,7 @@ static inline void makes_plan(struct node *self, const struct work *work, size_t
     struct doc_plan plan = {.p = work->p,
                             .ballot = work->ballot,
                             .tree = tree_of(self, work),
+                            .is_divided = true,
                             .modules = list,
                             .module_count = modules};
     ends(self, work, WORK_DONE, BLAME_NONE,

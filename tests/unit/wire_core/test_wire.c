@@ -147,15 +147,15 @@ static void the_bytes_are_those_of_the_protocol(void **unused)
     expect_bytes((&(struct wire_msg){.kind = WIRE_NOWORK, .nowork = {.eid = 5, .fence = {2, 9}}}),
                  "\x95\x35\xcf\0\0\0\0\0\0\0\x05\x92\x02\xcf\0\0\0\0\0\0\0\x09\0\0");
     const struct wire_job_ref work = {.p = 1, .m = WORK_CHORE, .n = 3, .plan = 4, .est_ms = 5,
-                                      .session = 6, .turn = WORK_FIRST, .order = WORK_FROM_START,
-                                      .lost_on = 7, .repeats = REPEAT_IN_ORDER, .failures = 9,
-                                      .alike = 11, .shortfall = 2};
+                                      .session = 6, .turn = WORK_FIRST,
+                                      .lost_on = 7, .repeats = REPEAT_LOAD, .failures = 9,
+                                      .divide_ms = 11, .shortfall = 2};
     expect_bytes(
         (&(struct wire_msg){.kind = WIRE_ASSIGN,
                             .assign = {.eid = 1, .fence = {1, 1}, .work = &work, .work_count = 1}}),
         "\x94\x34\xcf\0\0\0\0\0\0\0\x01\x92\x01\xcf\0\0\0\0\0\0\0\x01"
-        "\x91\x9e\x01\xce\xff\xff\xff\xff\x03\xcf\0\0\0\0\0\0\0\x04\x05\x06\x01\x02\xc2"
-        "\xcf\0\0\0\0\0\0\0\x07\x04\x09\x0b\x02");
+        "\x91\x9d\x01\xce\xff\xff\xff\xff\x03\xcf\0\0\0\0\0\0\0\x04\x05\x06\x01\xc2"
+        "\xcf\0\0\0\0\0\0\0\x07\x08\x09\x0b\x02");
     /* An unused number is 0, and an unused list is empty. */
     const struct wire_load load = {2,           .gen32 = 3, .lseq = 4, .free_slots = 5,
                                    .eta_ms = 6, .queued = 7, .running = 1, .preparing = 2};
