@@ -206,9 +206,11 @@ static void add_collection(const struct project *project, const struct prepared 
     plan->fault = own->fault;
     plan->is_undivided = fits && (is_asked || own->is_undivided);
     struct setting_value dist = prepared->recipe.settings[SETTING_DIST];
+    bool has_workers =
+        unordered_is_asked(options) || (own->is_divided && !doc_is_marked(req, plan->p));
     plan->is_divided = !plan->is_undivided &&
                        (!fits || (dist.origin != FROM_DEFAULT && dist.number != DIST_NO) ||
-                        project_is_independent(project) || unordered_is_asked(options));
+                        project_is_independent(project) || has_workers);
     if (fits || !(is_asked || own->is_undivided))
         return;
     plan->is_over_limit = true;

@@ -274,7 +274,7 @@ static void forget_results(struct prepare_work *work)
     mem_free_at(&work->services);
     work->service_count = 0;
     mem_free_at(&work->tree);
-    work->is_installed = self->is_undivided = false;
+    work->is_installed = self->is_undivided = self->is_divided = false;
     self->fault = (struct doc_fault){0};
     mem_free_at(&work->fault);
 }

@@ -135,6 +135,7 @@ struct prepared {
     size_t module_count;
     struct doc_fault fault;    /* of the collection */
     bool is_undivided;         /* something in the suite needs all of it in one process */
+    bool is_divided;           /* pytest's own settings ask for several workers */
     bool may_be_node_fault;    /* as in struct verdict_result, of any job; the caller clears it */
     char python[8];            /* "3.11", also if this node lacks it; "" without `req.pythons` */
     uint32_t services;         /* that run beside its tests, also if this node lacks them */

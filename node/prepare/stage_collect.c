@@ -48,7 +48,7 @@ static char *modules_path(struct prepare_work *work)
                                  recipe->pytest.directory ? recipe->pytest.directory : "",
                                  options->has_strict_verdicts ? "strict" : "",
                                  options->coverage == DOC_COVERAGE_DATA ? "data" : "",
-                                 "names"};
+                                 "names", "workers"};
     struct hash_state state;
     struct hash key;
     char hex[HASH_HEX];
@@ -87,6 +87,7 @@ static bool read_modules(struct prepare_work *work)
     if (!json_is_array(list))
         return false;
     work->self.is_undivided = json_in_bool(kept, "undivided", false);
+    work->self.is_divided = json_in_bool(kept, "divided", false);
     size_t count = json_array_size(list);
     owned_mem char **paths = mem_new_array(count, sizeof *paths);
     owned_mem uint64_t *sizes = mem_new_array(count, sizeof *sizes);
@@ -117,6 +118,7 @@ static void keep_modules(const struct prepare_work *work, const char *clash)
     json_out_init(&out, &text);
     json_out_open_object(&out);
     json_out_key_bool(&out, "undivided", work->self.is_undivided);
+    json_out_key_bool(&out, "divided", work->self.is_divided);
     json_out_key_str(&out, "clash", clash);
     json_out_key(&out, "modules");
     json_out_open_array(&out);
@@ -209,6 +211,7 @@ static void take_modules(struct prepare_work *work, const struct job_result *res
     }
     stage_set_modules(work, paths, sizes, result->module_count);
     work->self.is_undivided = json_in_bool(report, "undivided", false);
+    work->self.is_divided = json_in_bool(report, "divided", false);
     take_name_clash(work, clash);
     if (fault)
         set_fault(work, fault, json_in_bool(report, "goes_on", false) ? 1 : PYTEST_INTERRUPTED);

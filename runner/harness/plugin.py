@@ -802,9 +802,9 @@ class Recorder:
 class Discoverer:
     """Which files pytest would collect from: collection goes as far as the file and imports none.
 
-    Its report says whether the suite must run in one process (`undivided`), which chosen modules no process can
-    import together (`clash`), and what is wrong that no module will tell (`fault`, and `goes_on` if pytest runs the
-    other tests all the same)."""
+    Its report says whether the suite must run in one process (`undivided`), whether -n asks for several (`divided`),
+    which chosen modules no process can import together (`clash`), and what is wrong that no module will tell (`fault`,
+    and `goes_on` if pytest runs the other tests all the same)."""
 
     helpers = hints = ()
 
@@ -821,6 +821,8 @@ class Discoverer:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_cmdline_main(self, config):
+        if getattr(config.option, "numprocesses", None) not in (None, 0, 1):
+            self.report["divided"] = True
         run_in_this_process(config.option)
         config.args = [word.partition("::")[0] for word in config.args]
 

@@ -102,6 +102,14 @@ def test_a_setting_divides_at_once(wide: Node, request: pytest.FixtureRequest, i
     assert read_histories(wide, submit(wide, request.node.callspec.id, files, **options)) == list("abcd")
 
 
+@pytest.mark.parametrize(("workers", "expected"), [("2", list("abcd")), ("auto", list("abcd")), ("1", WHOLE)])
+def test_workers_in_pytests_settings_divide_at_once(wide: Node, workers: str, expected: list[str]) -> None:
+    files = suite(0, 0, 0, 0) | {"pytest.ini": f"[pytest]\naddopts = -n {workers}\n", "requirements.txt": "pytest-xdist"}
+    for name in "abcd":
+        files[f"test_{name}.py"] += "#" * 500_000
+    assert read_histories(wide, submit(wide, f"with-{workers}-workers", files)) == expected
+
+
 def test_a_new_long_suite_goes_to_several_nodes(tmp_path: pathlib.Path) -> None:
     with Mesh(tmp_path, 3, ["--slots", "1"]) as mesh:
         mesh[0].wait_done(submit(mesh[0], "first", suite(0)))
