@@ -6,6 +6,7 @@ exception and its frames, never from printed output.
 The hint_for_*() functions recognise common causes, also for failed tests: a missing module, file, program, variable or
 server, or a limit of the node. Each returns a text to append to the message, which begins with "; ", or "".
 """
+import contextlib
 import errno
 import linecache
 import os
@@ -83,6 +84,13 @@ def send_code(stream: Any, message: object) -> None:
     """Call it with the message of each error that keeps a module from running."""
     if isinstance(message, (Known, MaybeNewer)):
         stream.send(records.CODED, message.code + " ")
+
+
+def send_limit(stream: Any, error: BaseException) -> None:
+    """Tells the node if one of its limits has caused `error`, since other modules may have used that up."""
+    with contextlib.suppress(Exception):  # an exception of the project's may have any attributes
+        if any(map(find_limit, chain(error))):
+            stream.send(records.CODED, "met-limit ")
 
 
 def is_url() -> bool:

@@ -37,6 +37,7 @@ class Neighbours:
 
     def __init__(self, stream: Any, paths: Container[str], is_part: bool) -> None:
         self.stream, self.paths, self.is_part = stream, paths, is_part
+        self.is_importing = False
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_make_collect_report(self, collector: pytest.Collector) -> CollectReport | None:
@@ -47,8 +48,15 @@ class Neighbours:
             return CollectReport(collector.nodeid, "skipped", (path, 1, "another process reports it"), [])
         return CollectReport(collector.nodeid, "passed", None, []) if self.is_part else None
 
+    def pytest_collectreport(self) -> None:
+        """The import has ended only now, because it may have broken pytest's own hooks."""
+        if self.is_importing:
+            self.is_importing = False
+            self.stream.send(records.NEIGHBOUR, 0)
+
     def _try_import(self, module: pytest.Module) -> bool:
         """Drops the module's warnings, which its own process reports, but keeps the filters that it adds."""
+        self.is_importing = True
         self.stream.send(records.NEIGHBOUR, 1)
         with warnings.catch_warnings(record=True):
             try:
@@ -57,7 +65,6 @@ class Neighbours:
                 is_imported = False
             filters = list(warnings.filters)
         warnings.filters[:] = filters  # type: ignore[index]
-        self.stream.send(records.NEIGHBOUR, 0)
         return is_imported
 
 

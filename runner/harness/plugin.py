@@ -10,7 +10,7 @@ import os
 import struct
 import sys
 from _blake2 import blake2b
-from typing import Any, Iterator
+from typing import Any, Generator
 
 import pytest
 from _pytest.config import Config
@@ -298,13 +298,14 @@ class Watcher:
 
         manager._importconftest = watched
 
-    @pytest.hookimpl(hookwrapper=True)
-    def pytest_make_collect_report(self, collector: Any) -> Iterator[None]:
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_make_collect_report(self, collector: Any) -> Generator[None, Any, None]:
+        """An exception ends pytest, as when the import has closed the file that captures the output."""
         is_module = isinstance(collector, pytest.Module)
         if is_module:
             self.tell_import(path_of(collector))
-        yield
-        if is_module:
+        result = yield
+        if is_module and not result.excinfo:
             self.tell_import("")
 
     def pytest_load_initial_conftests(self, early_config):
@@ -627,6 +628,7 @@ class Recorder:
         if report.outcome == "failed" and self.collecting:
             message = self.causes.explain_collect_error(self.collecting) or message
             causes.send_code(self.stream, message)
+            causes.send_limit(self.stream, self.collecting)
         if causes.adviser:
             causes.adviser.read_report(report, message, text)
         outcome = r.SKIPPED if report.outcome == "skipped" else r.FAILED
@@ -683,6 +685,7 @@ class Recorder:
         self.raised[item.nodeid, call.when] = self._is_harmful(excinfo)
         if excinfo:
             self.flags[item.nodeid, call.when] = self._flags_of(excinfo[1])
+            causes.send_limit(self.stream, excinfo[1])
             self.missing[item.nodeid, call.when] = causes.hint_for_limit(excinfo[1]) or \
                 causes.hint_for_service(excinfo[1]) or self.causes.hint_for_missing(excinfo[1])
             if isinstance(self.missing[item.nodeid, call.when], causes.Unsupported):

@@ -166,6 +166,7 @@ struct job_together {
     uint64_t most_ms; /* of any module; 0: no limit but those of the engine */
     bool holds;       /* no module is told before the process has ended */
     bool tells_failures; /* without `holds`, a failed module is told like one that has passed */
+    bool repeats_at_limits; /* but not if together_has_met_limit(): it will run again alone */
 };
 
 enum job_coverage {

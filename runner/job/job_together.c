@@ -42,7 +42,12 @@ static void report_finished(struct job *self, bool is_running)
         if (!has_read)
             job_read_output(self);
         has_read = true;
-        if (self->spec.together->tells_failures || verdict_is_good(&together->modules[at].verdict))
+        const struct job_together *asked = self->spec.together;
+        const struct together_module *module = &together->modules[at];
+        bool runs_again = asked->repeats_at_limits && together_has_met_limit(module);
+        if (runs_again)
+            job_make_way(self); /* the next modules would meet the limit too */
+        else if (asked->tells_failures || verdict_is_good(&module->verdict))
             report_passed(self, at);
         outputs_drop(&self->outputs, at); /* a failed module shows the output of its rerun */
     }

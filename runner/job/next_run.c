@@ -2,8 +2,9 @@
 
 bool next_run_is_once(const struct repeat_policy *policy, const struct module_runs *runs)
 {
-    return !policy->has_given_tests || policy->is_strict || policy->is_complete_run ||
-           runs->has_timed_out;
+    if (!policy->has_given_tests)
+        return !runs->met_shared_limit;
+    return policy->is_strict || policy->is_complete_run || runs->has_timed_out;
 }
 
 /* Returns the least disturbance for which a module runs again. */

@@ -34,9 +34,10 @@ struct module_runs {
     enum disturbance_kind disturbance; /* of its result */
     bool is_tampered;
     bool is_unwanted;
-    bool has_timed_out; /* it has used up the time limit of a module */
-    bool is_in_order;   /* it ran after all earlier modules, before its suite could be divided */
-    bool may_pass_on;   /* another node could still run it (WORK_FIRST) */
+    bool has_timed_out;    /* it has used up the time limit of a module */
+    bool met_shared_limit; /* of memory, disk or the like, which other modules may have used up */
+    bool is_in_order;      /* it ran after all earlier modules, before its suite could be divided */
+    bool may_pass_on;      /* another node could still run it (WORK_FIRST) */
 };
 
 enum next_act {

@@ -2,8 +2,8 @@
  *
  * on_step() is the driver: whenever no job runs, it asks session_plan_next() for the next action.
  * Members first share one process. With an instructor's tests, those that do not pass run alone, in
- * case another module broke them. A *verdict* holds the test results of a run, and is joined with
- * that of the next.
+ * case another module broke them; otherwise only those that meet a limit of the process. A
+ * *verdict* holds the test results of a run, and is joined with that of the next.
  *
  * A job's callbacks never start the next job; they schedule a step on the event loop. Throughout
  * the file, `at` is an index into `members`. */
@@ -36,6 +36,7 @@ struct member {
     bool is_unwanted;
     bool may_pass_on;
     bool has_timed_out;          /* as in struct module_runs */
+    bool met_shared_limit;       /* likewise */
     bool was_completed;          /* it ran to its end in a shared process */
     bool saw_end;                /* its shared process reached the end of pytest */
     struct run_length length;    /* of its first run; zeros before the end of that */
@@ -107,8 +108,10 @@ static bool is_in_order(const struct session *self, size_t at)
 
 static bool runs_once(const struct session *self, size_t at)
 {
-    return next_run_is_once(
-        &self->policy, &(struct module_runs){.has_timed_out = self->members[at].has_timed_out});
+    const struct member *member = &self->members[at];
+    return next_run_is_once(&self->policy,
+                            &(struct module_runs){.has_timed_out = member->has_timed_out,
+                                                  .met_shared_limit = member->met_shared_limit});
 }
 
 /* Adds the member's facts to `runs`, which has those of its last run. */
@@ -117,6 +120,7 @@ static struct next_run decide_next(const struct session *self, size_t at, struct
     const struct member *member = &self->members[at];
     runs.is_unwanted = member->is_unwanted;
     runs.has_timed_out = member->has_timed_out;
+    runs.met_shared_limit = member->met_shared_limit;
     runs.is_in_order = runs.disturbance != DISTURBANCE_NONE && is_in_order(self, at);
     runs.may_pass_on = member->may_pass_on;
     return next_run_decide(&self->policy, &runs);
@@ -319,8 +323,11 @@ static void run_alone(struct session *self, size_t at)
 {
     static const struct job_callbacks callbacks = {
         .progress = on_alone_progress, .timed_out = on_timed_out, .done = on_alone_done};
+    static struct neighbours none = {.are_unwanted = true};
     struct err err = ERR_INIT;
     struct job_spec spec = self->spec;
+    if (self->members[at].met_shared_limit) /* their imports may be the cause */
+        spec.neighbours = &none;
     spec.kind = JOB_RUN;
     spec.module = module_path(self, at);
     spec.slices = self->slices[self->members[at].suite_index];
@@ -428,6 +435,9 @@ static void judge_shared_module(struct session *self, size_t module, struct job 
     self->members[at].has_timed_out = process->together->now == module + 1 &&
                                       process->end.struck == JOB_LIMIT_WALL &&
                                       process->end.late_ms == 0;
+    bool is_struck = process->together->now == module + 1 && process->end.struck > JOB_LIMIT_CPU;
+    self->members[at].met_shared_limit =
+        self->together.repeats_at_limits && (is_struck || together_has_met_limit(shared));
     if (may_avoid_conftest(self, process) || is_passed_over(self, module, process)) {
         self->callbacks->waits(self->arg, at, 0);
         return;
@@ -501,14 +511,16 @@ static bool start_shared(struct session *self, struct err *err)
                                                    .timed_out = on_timed_out,
                                                    .done = on_shared_done};
     const struct job_asked *asked = &self->spec.asked;
-    self->together = (struct job_together){.modules = self->paths,
-                                           .slices = self->ranges,
-                                           .module_count = self->shared,
-                                           .most_ms = self->spec.limits.wall_ms,
-                                           .tells_failures = !self->policy.has_given_tests,
-                                           .holds = asked->is_strict || asked->is_undivided ||
-                                                    asked->fetch_count > 0 ||
-                                                    asked->coverage != JOB_COVERAGE_AS_SET};
+    self->together = (struct job_together){
+        .modules = self->paths,
+        .slices = self->ranges,
+        .module_count = self->shared,
+        .most_ms = self->spec.limits.wall_ms,
+        .tells_failures = !self->policy.has_given_tests,
+        .repeats_at_limits =
+            !self->policy.has_given_tests && !asked->is_undivided && self->suite_count > 1,
+        .holds = asked->is_strict || asked->is_undivided || asked->fetch_count > 0 ||
+                 asked->coverage != JOB_COVERAGE_AS_SET};
     struct job_spec spec = self->spec;
     spec.kind = JOB_TOGETHER;
     spec.together = &self->together;

@@ -7,6 +7,7 @@
 #include "runner/job/together.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/message.h"
 #include "runner/job/verdict_function.h"
 
 #define DAY_US (UINT64_C(86400) * 1000000) /* bounds a time that the process states */
@@ -61,6 +62,14 @@ struct job_end together_end(struct together *self, size_t module, const struct v
     buf_append(&verdict->internal, buf_str(&process->internal), process->internal.len);
     bool is_bystander = self->now > 0 && self->now != module + 1;
     return is_bystander ? (struct job_end){.wait_status = end->wait_status} : *end;
+}
+
+bool together_has_met_limit(const struct together_module *module)
+{
+    if (verdict_is_good(&module->verdict))
+        return false;
+    owned_mem char *found = message_find(MESSAGE_MET_LIMIT, module->verdict.codes, NULL);
+    return found || module->met != JOB_LIMIT_NONE;
 }
 
 static bool mark_tampered(struct verdict *process, const char *why)

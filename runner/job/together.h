@@ -59,6 +59,9 @@ void together_fini(struct together *self);
 struct job_end together_end(struct together *self, size_t module, const struct verdict *process,
                             const struct job_end *end);
 
+/* Whether the module has failed at a limit other than time, which the process may have shared. */
+bool together_has_met_limit(const struct together_module *module);
+
 /* Frees the results of a module that has been reported. */
 void together_drop(struct together *self, size_t module);
 

@@ -132,3 +132,39 @@ def test_the_limit_counts_for_each_import(three: Node) -> None:
                                       "def test_it(): assert state.count == 4\n") for name in "abcd"}
     id = submit(three, "shop", {**files, "state.py": "count = 0\n"}, timeout_s=LIMIT_S, dist="loadfile")
     assert read_outcomes(three.wait_done(id)) == dict.fromkeys(files, "passed")
+
+
+@pytest.mark.parametrize("words", [[], ["--dist=loadfile"]], ids=str)
+def test_an_import_that_breaks_pytests_capture_is_its_own_error(three: Node, tmp_path: pathlib.Path,
+                                                                words: list[str]) -> None:
+    rewraps = "import io, sys\nsys.stdout = io.TextIOWrapper(sys.stdout.buffer, encoding='utf-8')\n" + GOOD
+    write(tmp_path / "shop", {"test_a.py": apart(GOOD), "test_b.py": apart(rewraps), "test_c.py": apart(GOOD)})
+    sent = in_a_pipe(three, "run", str(tmp_path / "shop"), "--json", *words)
+    assert read_outcomes(json.loads(sent.stdout)) == {"test_a.py": "passed", "test_b.py": "error", "test_c.py": "passed"}
+
+
+@pytest.fixture(scope="module")
+def small(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+    with Node(tmp_path_factory.mktemp("small"), "--slots", "1", "--module-disk", "32M", "--module-file-size", "16M",
+              "--module-memory", "400M", "--module-files", "256", "--module-output", "4M",
+              is_warm=True) as node:
+        yield node
+
+
+@pytest.mark.parametrize("words", [[], ["--strict"]], ids=str)
+@pytest.mark.parametrize("text", [
+    "def test_it(tmp_path): (tmp_path / 'data').write_bytes(bytes(12 << 20))",
+    "KEPT = b'x' * (120 << 20)\ndef test_it(): pass",
+    "KEPT = []\ndef test_it(): KEPT.append(b'x' * (120 << 20))",
+    "KEPT = []\ndef test_it(): KEPT.extend(open(__file__) for _ in range(100))",
+    "def test_it(capfd):\n    with capfd.disabled(): print('x' * (3 << 19))",
+], ids=["disk", "import", "memory", "files", "output"])
+def test_the_limits_of_a_module_are_not_used_up_by_others(small: Node, tmp_path: pathlib.Path, text: str,
+                                                          words: list[str]) -> None:
+    files = {f"test_{name}.py": text for name in "abcde"}
+    write(tmp_path / "shop", files | {"test_0.py": "def test_it(): assert 0",
+                                      "test_g.py": "def test_it(): b'x' * (1 << 30)"})
+    document = json.loads(in_a_pipe(small, "run", str(tmp_path / "shop"), "--json", *words).stdout)
+    outcomes = read_outcomes(document)
+    assert {path for path in outcomes if outcomes[path] == "passed"} == set(files)
+    assert "repeats" not in document["module_results"]["shop"]["test_0.py"]

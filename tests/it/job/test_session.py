@@ -69,7 +69,7 @@ def test_a_limit_is_named_only_for_the_module_that_met_it(jail: Any) -> None:
             "def test_cleans(): os.remove('/tmp/large')"
     found = together(jail, {"test_a.py": fails, "test_b.py": fills, "test_c.py": fails}, "--tmp", 16 << 20)
     assert set(outcomes(found).values()) == {"failed"}
-    assert [result["limit"] for result in found.values()] == [None, "tmp", None]
+    assert [found[name]["limit"] for name in sorted(found)] == [None, "tmp", None]
     assert "--module-disk" in found["test_b.py"]["cases"][0]["message"]
 
 
