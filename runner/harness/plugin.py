@@ -358,7 +358,8 @@ class Recorder:
         self.is_old_package = os.path.basename(module) == "__init__.py" and MAJOR < 8
         self.is_own = not job["given"]
         # The module is picked from what the arguments collect, where naming it would change their meaning.
-        self.picks = self.is_own and (job["asked"]["is_command"] or job["asked"]["is_strict"])
+        self.picks = self.is_own and (job["asked"]["is_command"] or job["asked"]["is_strict"] or
+                                      job["neighbours"] == "all")
         self.is_part = job["is_part"]  # the project has more modules
         self.ending = ending.Ending(stream, root, job)
         self.helpers: list = [self.ending]
@@ -393,7 +394,6 @@ class Recorder:
             if job["neighbours"] == "failed" or self.fatal:
                 job["warnings"].append(neighbours.FAILED)
         elif job["neighbours"] == "all" and self.is_part:
-            self.picks = True
             own = {os.path.join(root, path) for path in modules}
             self.neighbours = neighbours.AllExcept(own | self.fatal)
             if "outside" in job:

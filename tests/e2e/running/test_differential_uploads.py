@@ -129,13 +129,16 @@ def run_pytest(folder: pathlib.Path, *words: str, run: Callable[..., Done] = run
     return done, outcomes
 
 
-def find_unfounded(folder: pathlib.Path, upload: Upload, claims: set[tuple[str, str]]) -> set[tuple[str, str]]:
+def find_unfounded(folder: pathlib.Path, upload: Upload, claims: set[tuple[str, str]],
+                   can_start: bool) -> set[tuple[str, str]]:
     """Returns the outcomes that no worker of xdist could have. It imports all modules, and then runs a test's module,
-    or only the test after a crash. Other modules' tests may run before and after it."""
+    or only the test after a crash. Other modules' tests may run before and after it. If a conftest.py keeps pytest from
+    starting, a worker is given only its own module."""
     write(folder, {"worker.py": WORKER})
     for is_alone, is_spoiled, has_tail in itertools.product((False, True), repeat=3):
         for name in sorted({test if is_alone else test.partition("::")[0] for test, _ in claims}):
-            words = "-o", "addopts=", *upload.options, *TO_THE_END, "-p", "worker", *upload.paths
+            paths = upload.paths if can_start else [name.partition("::")[0]]
+            words = "-o", "addopts=", *upload.options, *TO_THE_END, "-p", "worker", *paths
             as_worker = functools.partial(run, SHARE=name, IS_SPOILED="1" * is_spoiled, HAS_TAIL="1" * has_tail)
             claims = claims - set(run_pytest(folder, *words, run=as_worker)[1].items())
     return claims
@@ -182,4 +185,4 @@ def test_an_upload_is_judged_as_promised(nodes: dict[int, Node], xdist: Caller, 
             assert found == by_workers or not has_reached_the_end(divided), divided.stdout
     elif not is_as_pytest:  # A process has ended early, or the outcomes depend on the division, as with xdist.
         claims = {item for item in found.items() if item[1] != "failed"} - set(expected.items())
-        assert not find_unfounded(folder, upload, claims)
+        assert not find_unfounded(folder, upload, claims, plain.returncode != pytest.ExitCode.USAGE_ERROR)

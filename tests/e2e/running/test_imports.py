@@ -168,3 +168,10 @@ def test_the_limits_of_a_module_are_not_used_up_by_others(small: Node, tmp_path:
     outcomes = read_outcomes(document)
     assert {path for path in outcomes if outcomes[path] == "passed"} == set(files)
     assert "repeats" not in document["module_results"]["shop"]["test_0.py"]
+
+
+def test_a_lone_module_gets_the_hooks_of_all_folders(three: Node, tmp_path: pathlib.Path) -> None:
+    hook = "import pytest\ndef pytest_collection_modifyitems(items): items[0].add_marker(pytest.mark.xfail(strict=True))"
+    write(tmp_path / "shop", {"test_a.py": GOOD, "tools/conftest.py": hook})
+    assert read_outcomes(json.loads(in_a_pipe(three, "run", str(tmp_path / "shop"), "--json").stdout)) == {
+        "test_a.py": "failed"}
