@@ -51,7 +51,7 @@ enum cli_exit {
     CLI_CLUSTER = 3, /* not the fault of any test: the node or the network failed */
     CLI_USAGE = 4,
     CLI_NO_TESTS = 5,
-    CLI_SETUP = 7, /* what a project needs could not be installed */
+    CLI_SETUP = 7, /* a project could not be set up as it declares */
     CLI_NO_NODE = 8,
     CLI_TIME = 9, /* --timeout is over; what there was has been shown */
     CLI_INTERRUPTED = 130,

@@ -47,7 +47,7 @@ static void put_reasons(const struct result_project *project, struct buf *out)
     for (size_t i = 0, count = 0; i < project->note_count && count < REASONS_MAX; i++) {
         if (project->note_messages[i] != MESSAGE_CHANGED_REQUIREMENT)
             continue;
-        buf_printf(out, "%-12s ", "caveat");
+        buf_printf(out, "%-12s ", "note");
         text_safe(project->notes[i], NAME_SHOWN, out);
         buf_putc(out, '\n');
         count++;

@@ -504,6 +504,7 @@ static void show_end(struct follow *self)
     }
     show_flaky(self);
     owned_buf table = BUF_INIT;
+    notes_put_repairs(&self->result, &table);
     report_faults(&self->result, self->terminal.colour, &table);
     slowest_put(&self->result, &table);
     client_put_bottleneck(self->http, &self->result, &table);

@@ -7,6 +7,7 @@
 #include "cli/warnings.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/str.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -149,23 +150,31 @@ const char *notes_date(const struct result_project *project)
     return find_note(project, MESSAGE_AS_OF);
 }
 
-static bool is_note(const struct result *result, const char *text, size_t len)
+static bool is_repair(const struct result_project *project, size_t note)
+{
+    return project->repair != NULL && str_starts_with(project->repair, project->notes[note]);
+}
+
+/* Returns what replaces a quotation of the note with this text, or NULL if there is no such note.
+ * A repair has its own line beside the failures. */
+static const char *find_pointer(const struct result *result, const char *text, size_t len)
 {
     for (size_t i = 0; i < result->project_count; i++) {
         const struct result_project *project = &result->projects[i];
         for (size_t j = 0; j < project->note_count; j++)
             if (strncmp(project->notes[j], text, len) == 0 && project->notes[j][len] == '\0')
-                return true;
+                return is_repair(project, j) ? "" : " (see Notes)";
     }
-    return false;
+    return NULL;
 }
 
 char *notes_replace_quoted(const struct result *result, const char *message)
 {
     const char *end = message + strcspn(message, "\n");
     for (const char *at = message; (at = strstr(at, "; ")) != NULL && at < end; at++) {
-        if (is_note(result, at + 2, (size_t)(end - at) - 2))
-            return mem_printf("%.*s (see Notes)%s", (int)(at - message), message, end);
+        const char *pointer = find_pointer(result, at + 2, (size_t)(end - at) - 2);
+        if (pointer != NULL)
+            return mem_printf("%.*s%s%s", (int)(at - message), message, pointer, end);
     }
     return mem_strdup(message);
 }
@@ -199,37 +208,19 @@ static void put_skips(const struct result *result, bool all, struct buf *out)
     free(list.items);
 }
 
-size_t notes_count_caveats(const json_t *subject)
+void notes_put_repairs(const struct result *result, struct buf *out)
 {
-    if (strcmp(json_in_str(subject, "verdict", ""), "passed") != 0)
-        return 0;
-    size_t listed = json_array_size(json_object_get(subject, "caveats"));
-    return (size_t)json_in_int(subject, "caveat_count", (int64_t)listed);
-}
-
-/* Returns the caveats of a project that has passed with some, or NULL. */
-static const json_t *find_caveats(const struct result *result, const struct result_project *project)
-{
-    const json_t *json = json_object_get(json_object_get(result->json, "projects"), project->name);
-    return notes_count_caveats(json) > 0 ? json_object_get(json, "caveats") : NULL;
-}
-
-static void put_caveats(const struct result *result, bool all, struct buf *out)
-{
-    struct list list = {0};
     for (size_t i = 0; i < result->project_count; i++) {
-        const json_t *rows = find_caveats(result, &result->projects[i]);
-        for (size_t j = 0; j < json_array_size(rows); j++)
-            add_note(&list, json_in_str(json_array_get(rows, j), "why", ""),
-                     result->projects[i].label);
+        const struct result_project *project = &result->projects[i];
+        const struct result_counts *counts = &project->counts;
+        if (project->repair == NULL)
+            continue;
+        buf_puts(out, counts->passed > 0 && counts->failed + counts->errors == 0 ? "The tests passed, but " : "");
+        text_safe(project->label, NAME_SHOWN, out);
+        buf_puts(out, " could not be set up as declared: ");
+        text_safe(project->repair, SIZE_MAX, out);
+        buf_putc(out, '\n');
     }
-    if (notes_count_caveats(result->json) > 0)
-        buf_printf(out, "\nThe tests " NOTES_PASSED_WITH ":\n", list.count,
-                   list.count > 1 ? "s" : "");
-    else if (list.count > 0)
-        buf_puts(out, "\nCaveats of the projects that passed:\n");
-    put_lines(&list, result->id, all, out);
-    free(list.items);
 }
 
 /* Returns whether most projects have no tests, as in a class that was sent without --tests. */
@@ -253,7 +244,7 @@ void notes_put(const struct result *result, bool all, struct buf *out)
         const struct result_project *project = &result->projects[i];
         for (size_t j = 0; j < project->note_count; j++) {
             enum message message = project->note_messages[j];
-            if (message_is_caveat(message) && find_caveats(result, project) != NULL)
+            if (is_repair(project, j))
                 continue;
             if (message == MESSAGE_CHECKS_NOTHING)
                 add_note(&unchecked, project->notes[j], project->label);
@@ -272,7 +263,6 @@ void notes_put(const struct result *result, bool all, struct buf *out)
     put_lines(&projects, result->id, all, &lines);
     put_lines(&remarks, result->id, all, &lines);
     put_ignored(&ignored, all, &lines);
-    put_caveats(result, all, out);
     buf_puts(out, unchecked.count > 0 ? "\npytest warns of tests that may check nothing:\n" : "");
     put_lines(&unchecked, result->id, all, out);
     put_skips(result, all, out);

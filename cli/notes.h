@@ -14,17 +14,16 @@ const char *notes_no_tests(const struct result_project *project);
 const char *notes_date(const struct result_project *project);
 
 /* Returns a copy of a failure's `message`, owned. If its first line ends with "; " and a project's
- * note, the copy refers to the section of notes_put() instead, so that the note appears once. */
+ * note, the copy omits that or refers to the section of notes_put(), so that it appears once. */
 char *notes_replace_quoted(const struct result *result, const char *message);
 
-/* Appends the sections with caveats, pytest's warnings, skips and other notes. Each text appears
+/* Appends the sections with pytest's warnings, skips and other notes. Each text appears
  * once, with the projects or files that it concerns. Unless `all` is set, long lists of names are
  * abbreviated, and rare notes and notes that the table of marks shows are omitted. */
 void notes_put(const struct result *result, bool all, struct buf *out);
 
-/* Returns the number of caveats of a project, an evaluation or an entry of a list that has passed.
- * Any other verdict gives 0. */
-size_t notes_count_caveats(const json_t *subject);
-#define NOTES_PASSED_WITH "passed, with %zu caveat%s"
+/* Appends a line for each project that could not be set up as declared. A report begins with these,
+ * so notes_put() omits the notes that they quote. */
+void notes_put_repairs(const struct result *result, struct buf *out);
 
 #endif

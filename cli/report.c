@@ -213,6 +213,8 @@ static void put_note(const struct result *result, size_t index, const char *caus
     }
     if (project->fault_count > 0 && (project->modules > 0 || note.len == 0))
         buf_printf(&note, "%serror outside of the tests", note.len > 0 ? "; " : "");
+    if (project->repair != NULL)
+        buf_printf(&note, "%snot set up as declared", note.len > 0 ? "; " : "");
     if (project->failed_skips > 0)
         buf_printf(&note, "%s%llu skipped, counted as failed", note.len > 0 ? "; " : "",
                    (unsigned long long)project->failed_skips);
@@ -250,11 +252,8 @@ static void put_note(const struct result *result, size_t index, const char *caus
 void report_add_verdict(struct tabular *table, const json_t *subject)
 {
     const char *verdict = json_in_str(subject, "verdict", NULL);
-    size_t caveats = notes_count_caveats(subject);
     if (verdict == NULL)
         tabular_add(table, TEXT_PLAIN, "-");
-    else if (caveats > 0)
-        tabular_add(table, TEXT_ODD, NOTES_PASSED_WITH, caveats, caveats > 1 ? "s" : "");
     else
         tabular_add(table, style_of(verdict), "%s", verdict);
 }
@@ -432,16 +431,15 @@ void report_summary(const struct result *result, size_t uncollected, bool colour
     assert(result->project_count == 1);
     const struct result_project *project = &result->projects[0];
     const char *verdict = json_in_str(result->json, "verdict", "cancelled");
-    size_t caveats = notes_count_caveats(result->json);
     owned_buf counts = BUF_INIT;
     owned_buf note = BUF_INIT;
     put_summary_counts(&project->counts, uncollected, &counts);
     text_duration(result->eval_time_s, &counts);
-    if (caveats > 0)
-        buf_printf(&counts, ", with %zu caveat%s", caveats, caveats > 1 ? "s" : "");
     if (project->counts.failed + project->counts.errors == 0 && strcmp(verdict, "failed") == 0)
         text_styled(TEXT_BAD, "failed: ", colour, out);
-    text_styled(caveats > 0 ? TEXT_ODD : style_of(verdict), buf_str(&counts), colour, out);
+    else if (project->repair != NULL && strcmp(verdict, "incomplete") == 0)
+        text_styled(style_of(verdict), "incomplete: ", colour, out);
+    text_styled(style_of(verdict), buf_str(&counts), colour, out);
     const double *mark = find_mark(project);
     if (mark != NULL) {
         buf_puts(out, "; mark ");

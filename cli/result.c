@@ -235,6 +235,8 @@ static int read_project(struct result_project *out, const char *name, const json
     if (rc != 0)
         return rc;
     out->note = mem_strdup(find_note(object));
+    out->repair = json_in_str(object, "repair", NULL);
+    out->has_no_tests = strcmp(json_in_str(object, "verdict", ""), "no_tests") == 0;
     read_notes(out, object);
     read_faults(out, json_object_get(object, "faults"));
     out->coverage = json_in_real(object, "coverage", -1);
@@ -441,8 +443,9 @@ static bool has_project_without_tests(const struct result *self)
 {
     for (size_t i = 0; i < self->project_count; i++) {
         const struct result_counts *c = &self->projects[i].counts;
-        if (self->projects[i].has_nota &&
-            c->passed + c->failed + c->errors + c->skipped + c->xfailed == 0)
+        if (self->projects[i].has_no_tests ||
+            (self->projects[i].has_nota &&
+             c->passed + c->failed + c->errors + c->skipped + c->xfailed == 0))
             return true;
     }
     return false;
@@ -490,6 +493,10 @@ int result_exit_code(const struct result *self, double fail_under)
         return CLI_FAILED;
     if (has_outcome(self, "setup_failed"))
         return CLI_SETUP;
+    for (size_t i = 0; i < self->project_count; i++) {
+        if (self->projects[i].repair != NULL)
+            return CLI_SETUP;
+    }
     return self->project_count == 0 || has_project_without_tests(self) ? CLI_NO_TESTS : CLI_PASSED;
 }
 

@@ -51,6 +51,8 @@ struct result_project {
     double points, earned; /* for tests in another grader's format; otherwise 0 */
     double time_s;
     char *note;                  /* the node's main message about the project, or "" */
+    const char *repair;          /* why it was not set up as declared, or NULL; the result owns it */
+    bool has_no_tests;           /* by its verdict */
     char **notes;                /* further observations, for example on its requirements */
     enum message *note_messages; /* of each note */
     size_t note_count;

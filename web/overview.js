@@ -9,9 +9,8 @@ const CLEARLY_LONGER = 1.5;
 export const isSuite = subject => 'verdict' in subject;
 
 /** The verdict of a run or a project, or else its status. A need for attention comes first, and is never green. */
-export function verdict({ attention, status, verdict: word = status, caveats, caveat_count = caveats?.length }) {
-  if (word === 'passed' && caveat_count) word += ', with ' + plural(caveat_count, 'caveat');
-  else if (!attention) return state(word ?? status);
+export function verdict({ attention, status, verdict: word = status }) {
+  if (!attention) return state(word ?? status);
   return state(
     'attention',
     [attention, status !== 'done' ? status : word !== status && word].filter(Boolean).map(phrase).join(', '),
@@ -28,10 +27,14 @@ export const runName = run =>
 
 const leader = ({ name, address }) => [make('b', {}, isolated(name)), ' (', isolated(address), ')'];
 
-/** The caveats of a project, or with `label` of a run. */
-export const caveatNotes = ({ caveats }, label) =>
-  caveats?.map(({ project, why }) =>
-    make('p', { className: 'takeover caveat' }, make('b', {}, isolated(label?.(project) ?? 'Caveat'), ': '), why),
+/** Says why a project has not passed although its tests may have. */
+export const repairNote = ({ repair }, name = 'The project') =>
+  repair &&
+  make(
+    'p',
+    { className: 'takeover caveat' },
+    make('b', {}, isolated(name), ' could not be set up as declared: '),
+    isolated(repair),
   );
 
 /** The faults of nodes that the run has survived. */

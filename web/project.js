@@ -30,7 +30,7 @@ import { earlyTests } from './early.js';
 import { history } from './history.js';
 import { commands } from './manage.js';
 import { menu } from './gradebook.js';
-import { caveatNotes, isSuite, isUnnamed, moduleProgress, runName, faultNotes, verdict } from './overview.js';
+import { isSuite, isUnnamed, moduleProgress, repairNote, runName, faultNotes, verdict } from './overview.js';
 import { fullName, version } from './repository.js';
 import { results } from './results.js';
 import { timeline } from './timeline.js';
@@ -141,7 +141,7 @@ export function project(main, id, name) {
     const run = runName(doc);
     const isWholeRun = names.length === 1 && !doc.assignment; // such a run has no other page
     if (isWholeRun) offerCommands(doc);
-    fill(progress, isWholeRun && [moduleProgress(doc), faultNotes(doc)], caveatNotes(own));
+    fill(progress, isWholeRun && [moduleProgress(doc), faultNotes(doc)], repairNote(own));
     document.title = `${label(name)} · ${run} · testmesh`;
     const above = doc.assignment ? address('assignment', doc.assignment) : names.length > 1 && address('run', id);
     fill(

@@ -225,7 +225,7 @@ export function results(id, name, { chosen, isStudent } = {}) {
         own.recipe && 'Environment: ' + own.recipe,
         !own.recipe && own.requirements && 'Packages: ' + own.requirements,
         ...(own.skip_reasons ?? []).map(({ count, reason }) => `${count} skipped: ${reason ?? 'other reasons'}`),
-        ...(own.notes ?? []).filter(note => !warned.includes(note) && !own.caveats?.some(({ why }) => why === note)),
+        ...(own.notes ?? []).filter(note => !warned.includes(note) && !own.repair?.startsWith(note)),
       ];
       takeAdvice(own.message);
       showNotes();

@@ -37,10 +37,10 @@ import { isBad, markCell, Matrix, nameCell, shareTests, whoFails } from './matri
 import {
   activity,
   awaitedFailures,
-  caveatNotes,
   elapsed,
   isSuite,
   progressBar,
+  repairNote,
   runName,
   faultNotes,
   verdict,
@@ -48,7 +48,7 @@ import {
 import { timeline } from './timeline.js';
 
 const FAILURES_SHOWN = 5; // in a row of the list
-const CAVEATS_OPEN = 5;
+const REPAIRS_OPEN = 5;
 let scale, unusual; // of the run; see reasons()
 const kinds = {
   all: ['All', () => true],
@@ -395,9 +395,10 @@ export function run(main, id) {
         doc.rerun_of && link(address('run', id) + '?with=' + doc.rerun_of, 'what has changed'),
       ]),
     );
-    const caveats = doc.caveats?.length > 0 && folded('Caveats', caveatNotes(doc, matrix.label));
-    if (caveats) caveats.open = headline.querySelector('details')?.open ?? doc.caveats.length <= CAVEATS_OPEN;
-    fill(headline, isSuite(doc) && totals(doc, rows), caveats, faultNotes(doc));
+    const repaired = Object.entries(doc.projects).flatMap(([name, own]) => repairNote(own, matrix.label(name)) ?? []);
+    const repairs = repaired.length > 0 && folded('Repaired set-ups', repaired);
+    if (repairs) repairs.open = headline.querySelector('details')?.open ?? repaired.length <= REPAIRS_OPEN;
+    fill(headline, isSuite(doc) && totals(doc, rows), repairs, faultNotes(doc));
     now.replaceChildren(...progress(doc, rows));
     marked.replaceChildren(...marks(doc, rows));
     const said = [...doc.remarks, ...doc.ignored];

@@ -175,10 +175,11 @@ static void check_installer(const struct doctor_options *self, struct finding *o
         bool is_old = uv_version_is_old(buf_str(&out->found));
         find(out, is_old ? POOR : GOOD, is_old ? UV_VERSION_WARNING : NULL);
     } else if (buf_clear(&out->found), ask(pip, &out->found)) {
-        find(out, POOR, "pip works; uv is several times faster (pip install uv, or set --uv)");
         const char *risk = self->parts->explain_pip_risk ? self->parts->explain_pip_risk() : NULL;
         if (risk != NULL)
-            buf_printf(&out->repair, "\n%s", risk);
+            find(out, BAD, risk);
+        else
+            find(out, POOR, "pip works; uv is several times faster (pip install uv, or set --uv)");
     } else {
         buf_clear(&out->found);
         buf_puts(&out->found, "neither uv nor pip");

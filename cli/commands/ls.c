@@ -1,6 +1,5 @@
 #include "cli/client.h"
 #include "cli/datetime.h"
-#include "cli/notes.h"
 #include "cli/report.h"
 #include "cli/tabular.h"
 #include "cli/terminal.h"
@@ -74,16 +73,12 @@ static void add_mark(struct tabular *list, const json_t *item)
     tabular_add(list, TEXT_PLAIN, "%s", mark.len > 0 ? buf_str(&mark) : "-");
 }
 
-/* Adds the verdict and its counts, in which errors are failed tests. With `is_split`, the
- * caveats follow in place of the status. */
-static void add_verdict(struct tabular *list, const json_t *item, bool is_split)
+/* Adds the verdict and its counts, in which errors are failed tests. */
+static void add_verdict(struct tabular *list, const json_t *item)
 {
     const double counts[] = {json_in_real(item, "passed", 0),
                              json_in_real(item, "failed", 0) + json_in_real(item, "errors", 0)};
-    if (is_split)
-        tabular_add(list, TEXT_ODD, "passed,");
-    else
-        report_add_verdict(list, item);
+    report_add_verdict(list, item);
     for (size_t i = 0; i < countof(counts); i++)
         if (json_object_get(item, "verdict") != NULL)
             tabular_add(list, TEXT_PLAIN, "%.0f", counts[i]);
@@ -108,11 +103,8 @@ static void add_item(struct tabular *list, const json_t *item, size_t width)
     owned_buf time = BUF_INIT;
     datetime_put_local(json_object_get(item, "submitted_at"), width == 0 || width >= WIDE, &time);
     tabular_add(list, TEXT_PLAIN, "%s", json_in_str(item, "id", ""));
-    size_t caveats = width > 0 && width < WIDE && !attention ? notes_count_caveats(item) : 0;
-    add_verdict(list, item, caveats > 0);
-    if (caveats > 0)
-        tabular_add(list, TEXT_ODD, "with %zu caveat%s", caveats, caveats > 1 ? "s" : "");
-    else if (attention)
+    add_verdict(list, item);
+    if (attention)
         tabular_add(list, TEXT_ODD, "%s", attention);
     else
         tabular_add(list, TEXT_PLAIN, "%s", json_in_str(item, "status", ""));

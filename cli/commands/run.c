@@ -240,9 +240,9 @@ static const struct opt_table table = {
         "  3 the node failed, or no project could be run\n"
         "  4 wrong usage, or tests that allow no marks\n"
         "  5 no tests were found\n"
-        "  7 requirements could not be installed\n"
+        "  7 a project could not be set up as declared\n"
         "  8 no node responded\n"
-        "  9 --timeout expired",
+        "  9 the evaluation has not finished, as after --timeout",
     .rows = rows,
     .row_count = countof(rows),
 };

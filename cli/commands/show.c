@@ -92,6 +92,7 @@ static void show(struct http_client *http, const struct result *result,
         if (result->modules[i].state != RESULT_PENDING)
             report_module(result, &result->modules[i], terminal.colour, &out);
     }
+    notes_put_repairs(result, &out);
     report_faults(result, terminal.colour, &out);
     if (out.len > 0)
         buf_putc(&out, '\n');

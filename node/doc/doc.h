@@ -320,6 +320,7 @@ struct doc_plan {
     /* `setup` is a limit other than the sandbox's, so there is no mark. */
     bool is_over_limit;
     struct doc_fault fault; /* of the collection, where no module tells it */
+    struct repaired repair;   /* the gravest of its set-up; none with an instructor's tests */
     bool is_undivided;      /* all modules go to one session */
     bool is_divided;        /* by its settings or size, it does not even begin in one session */
     /* The next three need `doc_req.pythons`, and bind every node that prepares the project. */
@@ -405,6 +406,7 @@ struct doc_rec {
     const char *repeated;  /* why an earlier run did not count; or NULL */
     uint32_t repeats;      /* a set of enum repeat */
     bool repeat_changed;   /* other tests failed in its first run */
+    bool skips_itself;     /* at its import, so that pytest has collected no test of it */
     bool is_divided;       /* of own tests: its session had only a part of the suite */
     struct run_length length;
     uint32_t repeat_ms;    /* of repeats, just before `start_ms` */

@@ -18,7 +18,8 @@ static_assert(offsetof(struct doc_set, list) == 0, "sets are compared by their f
 static size_t count_bytes(const struct doc_set *set)
 {
     return SET_BYTES + strlen(set->versions) + (set->left_out ? strlen(set->left_out) : 0) +
-           (set->older ? strlen(set->older) : 0);
+           (set->older ? strlen(set->older) : 0) +
+           (set->repair.kind ? strlen(set->repair.text) : 0);
 }
 
 uint64_t doc_set_id(const struct doc_set *set)

@@ -10,6 +10,8 @@
 #ifndef NODE_DOC_DOC_SET_H
 #define NODE_DOC_DOC_SET_H
 
+#include "proto/base/repair.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -29,6 +31,7 @@ struct doc_set {
     const char *left_out; /* as in struct doc_plan */
     const char *lost;     /* the inherited versions that the index no longer has; or NULL */
     const char *older;    /* notes on older wheels, a line each; or NULL */
+    struct repaired repair; /* as in struct env */
     bool is_aged;         /* as in struct env; it is not inherited */
 };
 

@@ -36,6 +36,20 @@ static const struct field doc_fault_rows[] = {
 FIELD_TABLE(doc_fault, .is_set = has_fault_text);
 #undef FIELD_STRUCT
 
+static bool has_repair(const void *self)
+{
+    const struct repaired *repair = self;
+    return repair->kind != REPAIR_NONE;
+}
+
+#define FIELD_STRUCT struct repaired
+static const struct field repaired_rows[] = {
+    {"kind", FIELD_UINT(kind, REPAIR_FAILED), .flags = FIELD_ALWAYS},
+    {"text", FIELD_TEXT(text, DOC_TEXT_MAX), .flags = FIELD_ALWAYS},
+};
+FIELD_TABLE(repaired, .is_set = has_repair);
+#undef FIELD_STRUCT
+
 #define FIELD_STRUCT struct doc_lacks
 static const struct field doc_lacks_rows[] = {
     {"lacks_access", FIELD_BOOL(access)},
@@ -83,6 +97,7 @@ static const struct field doc_set_rows[] = {
     {"left_out", FIELD_TEXT(left_out, DOC_LEFT_OUT_MAX)},
     {"lost", FIELD_TEXT(lost, DOC_TEXT_MAX)},
     {"older", FIELD_TEXT(older, DOC_TEXT_MAX)},
+    {"repair", FIELD_OBJECT(repair, repaired)},
     {"aged", FIELD_BOOL(is_aged)},
 };
 FIELD_TABLE(doc_set);

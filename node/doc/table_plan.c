@@ -222,6 +222,7 @@ static const struct field doc_plan_rows[] = {
     {"yields", FIELD_BOOL(yields)},
     {"over_limit", FIELD_BOOL(is_over_limit)},
     {"fault", FIELD_OBJECT(fault, doc_fault)},
+    {"repair", FIELD_OBJECT(repair, repaired)},
     {"undivided", FIELD_BOOL(is_undivided)},
     {"divided", FIELD_BOOL(is_divided)},
     {"python", FIELD_TEXT(python, DOC_NAME_MAX)},

@@ -269,6 +269,7 @@ static const struct field doc_rec_rows[] = {
     {"repeated", FIELD_TEXT(repeated, DOC_TEXT_MAX)},
     {"repeats", FIELD_UINT(repeats, UINT32_MAX)},
     {"repeat_changed", FIELD_BOOL(repeat_changed)},
+    {"skips_itself", FIELD_BOOL(skips_itself)},
     {"divided", FIELD_BOOL(is_divided)},
     {"own_ms", FIELD_UINT(length.own_ms, UINT32_MAX)},
     {"startup_ms", FIELD_UINT(length.startup_ms, UINT32_MAX)},

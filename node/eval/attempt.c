@@ -270,6 +270,7 @@ static struct doc_rec judge(const struct attempt *attempt, const struct doc_plan
     rec.ms = result->wall_ms < UINT32_MAX ? (uint32_t)result->wall_ms : UINT32_MAX;
     rec.tally = tally_of(&verdict->counts);
     rec.tally.deselected = verdict->deselected;
+    rec.skips_itself = verdict->skips_itself;
     rec.exit_code = verdict->exit_code;
     rec.limit = (struct doc_limit){.name = job_limit_name(result->limit),
                                    .used = result->limit_used,

@@ -281,6 +281,31 @@ static void add_recipe(const struct project *project, const struct prepared *pre
     keep_log(project->owner->config.store, &ini, &plan->recipe.ini);
 }
 
+/* The plan may borrow from `text` then. It must have its recipe. */
+static void add_repair(const struct project *project, const struct prepared *prepared,
+                       struct buf *text, struct doc_plan *plan)
+{
+    const struct doc *doc = executor_doc(project->owner, project->eval);
+    const struct doc_req *req = find_pytest_request(project);
+    const struct doc_choices *choices = &plan->recipe.choices;
+    const struct describe *describe = &prepared->describe;
+    struct doc_project source;
+    if (!req || doc_has_given_tests(req) || req->options.is_mirror)
+        return;
+    doc_project(doc, project->p, &source);
+    if (choices->as_of && choices->todays_error) {
+        buf_printf(text, "the tests need the packages of %s, because with today's: %.400s; "
+                   "to ask for that date, use --as-of %s", choices->as_of, choices->todays_error,
+                   choices->as_of);
+        plan->repair = (struct repaired){REPAIR_FAILED, buf_str(text)};
+    } else if (describe->repair) {
+        plan->repair = (struct repaired){describe->repair, describe->repair_text};
+    } else if (source.lacks.submodule) {
+        plan->repair = (struct repaired){
+            REPAIR_LEFT_OUT, "a submodule is missing; upload a clone with its submodules"};
+    }
+}
+
 static const char *find_lack_of_tools(const struct project *project)
 {
     const char *of_own = project->own ? project->own->lacks_tools : NULL;
@@ -346,6 +371,8 @@ static void tell_plan(struct project *project, const struct prepared *prepared, 
         plan.recipe.is_date_open = prepare_is_date_open(prepared);
     }
     add_collection(project, prepared, &plan);
+    owned_buf repair = BUF_INIT;
+    add_repair(project, prepared, &repair, &plan);
     __attribute__((cleanup(divide_fini))) struct division division = {0};
     add_parts(project, prepared, notes, &division, &plan);
     struct versions_basis basis = {0};

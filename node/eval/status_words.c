@@ -51,9 +51,10 @@ enum status_state status_words(const struct summary_project *project, struct sta
         return say(STATUS_ERROR, "no tests", words);
     grade_put_short(grade_round(project->marks.nota_e5), words);
     buf_printf(words, "/%u, %" PRIu64 " of %" PRIu64 " passed", project->marks.scale, good, all);
-    if (project->caveat_count > 0)
-        buf_printf(words, ", with %zu caveat%s", project->caveat_count,
-                   project->caveat_count > 1 ? "s" : "");
+    if (project->repair.kind != REPAIR_NONE && good == all) {
+        (void)say_message(", but not set up as declared", project->repair.text, words);
+        return project->repair.kind == REPAIR_FAILED ? STATUS_FAILURE : STATUS_ERROR;
+    }
     if (project->as_of) {
         buf_puts(words, "; ");
         as_of_put(project, words);

@@ -115,7 +115,7 @@ static bool try_shorter_list(const struct setup_search *search, struct setup *ne
         search->facts.keeps_list)
         return false;
     return list_is_optional(report->list) ||
-           (report->failure != SETUP_REFUSED && !search->facts.needs_all);
+           (report->failure != SETUP_REFUSED && !report->lacks_source && !search->facts.needs_all);
 }
 
 static bool try_own_list(const struct setup_search *search, struct setup *next)

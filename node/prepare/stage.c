@@ -80,6 +80,18 @@ void stage_note_as(struct prepare_work *work, enum message message, char *text_o
     describe->notes[describe->note_count++] = text_owned;
 }
 
+void stage_repair(struct prepare_work *work, enum repair_kind kind, char *text_owned)
+{
+    struct describe *describe = &work->self.describe;
+    if (kind <= describe->repair) {
+        free(text_owned);
+        return;
+    }
+    free(describe->repair_text);
+    describe->repair = kind;
+    describe->repair_text = text_owned;
+}
+
 void stage_note_failed_build(struct prepare_work *work, const char *python)
 {
     size_t count;

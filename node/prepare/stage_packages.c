@@ -143,6 +143,11 @@ static uint64_t name_list(const struct prepare_work *work, const struct describe
                               work->self.recipe.packages.as_of, needs_all(work));
 }
 
+static struct repaired keep_repair(struct prepare_work *work, struct repaired repair)
+{
+    return (struct repaired){repair.kind, repair.kind ? stage_keep_text(work, repair.text) : NULL};
+}
+
 /* Looks up the evaluation's set of versions for the list, and copies it without the lost pins. */
 static void bind_versions(struct prepare_work *work, const struct describe_list *list)
 {
@@ -169,6 +174,7 @@ static void bind_versions(struct prepare_work *work, const struct describe_list 
     work->bound.versions = arena_text(work->arena, buf_str(&kept), DOC_VERSIONS_MAX);
     work->bound.left_out = arena_text(work->arena, set->left_out, DOC_LEFT_OUT_MAX);
     work->bound.older = stage_keep_text(work, set->older);
+    work->bound.repair = keep_repair(work, set->repair);
     work->bound.is_aged = set->is_aged;
 }
 
@@ -247,7 +253,8 @@ static enum stage_result acquire(struct prepare_work *work, struct env_request r
     request.python = work->python;
     request.name = work->project;
     request.submitter = work->submitter;
-    request.needs_all = needs_all(work);
+    request.needs_all |= needs_all(work);
+    request.declared = list->declared;
     request.as_of = packages->as_of;
     bool is_wanted = work->self.list == find_wanted_list(work);
     if (is_wanted || work->self.list == LIST_FULL) /* There may be no step for pins after it. */
@@ -285,7 +292,9 @@ static enum stage_result start(struct prepare_work *work)
         return fail(work, SETUP_REFUSED, err.text);
     return acquire(work, (struct env_request){.requirements = buf_str(&wanted.requirements),
                                               .constraints = buf_str(&wanted.constraints),
-                                              .overrides = lists[work->self.list].overrides});
+                                              .overrides = lists[work->self.list].overrides,
+                                              /* A repair could drop a lock's hashes. */
+                                              .needs_all = wanted.lacks_source});
 }
 
 static struct given_lists as_given_lists(const struct list_texts *texts,
@@ -299,6 +308,12 @@ static struct given_lists as_given_lists(const struct list_texts *texts,
 static const char *find_older(const struct prepare_work *work, const struct env *env)
 {
     return work->bound.older ? work->bound.older : env->older;
+}
+
+/* Likewise, such a node leaves lines out without knowing why. */
+static struct repaired find_repair(struct prepare_work *work, const struct env *env)
+{
+    return work->bound.left_out && !retries_omissions(work) ? work->bound.repair : env->repair;
 }
 
 static const char *keep_lines(struct prepare_work *work, const char *first, const char *more)
@@ -453,6 +468,7 @@ static enum stage_result report_env(struct prepare_work *work, const struct env 
                 *env->missing ? arena_text(work->arena, env->missing, DOC_LEFT_OUT_MAX) : NULL,
             .lost = work->bound.lost,
             .older = *older ? stage_keep_text(work, older) : NULL,
+            .repair = keep_repair(work, find_repair(work, env)),
             .is_aged = env->is_aged};
     }
     struct doc_set expected = work->bound;
@@ -538,20 +554,84 @@ static void note_join(struct prepare_work *work, const struct env *env)
     note_lines(work, MESSAGE_IGNORED_PINS, buf_str(&on_pins));
 }
 
-/* A requirement on a folder or URL has been left out, but another line may have asked for its name.
- */
-static void note_namesakes(struct prepare_work *work, const struct env *env)
+/* Returns the rows of a list that the node's policy has left out, in `out`. */
+static void find_dropped(struct prepare_work *work, enum list_kind kind, struct list_texts *out)
 {
-    const struct describe_list *list = &work->self.describe.lists[work->self.list];
+    struct err err = ERR_INIT;
+    if (env_store_read(work->host->config.envs, &work->self.describe.lists[kind], false, out, &err))
+        out->dropped_count = 0;
+}
+
+/* A requirement on a folder, URL or index has been left out, but another line may have asked for
+ * its name. Returns the row of a private package whose namesake is installed; or NULL. */
+static const struct describe_row *note_namesakes(struct prepare_work *work, const struct env *env)
+{
+    owned_list_texts texts = {0};
     owned_buf installed = BUF_INIT;
-    if (list->row_count > 0)
+    find_dropped(work, work->self.list, &texts);
+    if (texts.dropped_count > 0)
         packages_list_pins(env, &installed);
-    for (const struct describe_row *row = list->rows; row < list->rows + list->row_count; row++)
-        if (*row->name && requirements_have(buf_str(&installed), row->name))
-            stage_note_as(
-                work, MESSAGE_CHANGED_REQUIREMENT,
-                mem_printf("%s: the index's package %s takes the place of this requirement",
-                           row->place, row->name));
+    for (size_t i = 0; i < texts.dropped_count; i++) {
+        const struct describe_row *row = texts.dropped[i];
+        if (!*row->name || !requirements_have(buf_str(&installed), row->name))
+            continue;
+        if (row->kind == DESCRIBE_ROW_OFFER && !work->has_given_tests)
+            return row;
+        stage_note_as(work, MESSAGE_CHANGED_REQUIREMENT,
+                      mem_printf("%s: the index's package %s takes the place of this requirement",
+                                 row->place, row->name));
+    }
+    return NULL;
+}
+
+/* Records the changes to the project's own lists. Optional lists, and those above a linked folder,
+ * are the choice of testmesh. */
+static void judge_lists(struct prepare_work *work, const struct env *env)
+{
+    static const char *const remedies[] = {
+        [REPAIR_LEFT_OUT] = "; if no test needs it, --fail-under 100 accepts the run",
+        [REPAIR_INCOMPLETE] = "; to accept another version, name it with --with",
+        [REPAIR_FAILED] = "; correct the list, or choose a version with --with"};
+    const struct describe *project = &work->self.describe;
+    enum list_kind declared = describe_find_list(project, LIST_FULL);
+    owned_list_texts texts = {0};
+    if (project->lists[LIST_OWN].requirements)
+        return;
+    struct repaired repair = find_repair(work, env);
+    if (repair.kind)
+        stage_repair(work, repair.kind, mem_printf("%s%s", repair.text, remedies[repair.kind]));
+    if (work->self.list > declared)
+        stage_repair(work, REPAIR_LEFT_OUT,
+                     mem_printf("%s could not be installed%s", project->lists[declared].source,
+                                remedies[REPAIR_LEFT_OUT]));
+    find_dropped(work, declared, &texts);
+    for (size_t i = 0; i < texts.dropped_count; i++) {
+        const struct describe_row *row = texts.dropped[i];
+        bool is_invalid = row->kind == DESCRIBE_ROW_SYNTAX;
+        stage_repair(work, is_invalid ? REPAIR_FAILED : REPAIR_LEFT_OUT,
+                     mem_printf("%s: left out: %s%s", row->place, row->words,
+                                is_invalid ? "; correct the line" : remedies[REPAIR_LEFT_OUT]));
+    }
+}
+
+static void note_unmet_python(struct prepare_work *work, const struct env *env, const char *unmet)
+{
+    char *note = mem_printf("the project asks for Python %s, which %s; %s is used", unmet,
+                            work->self.python[0] ? "no node has" : "this node does not have",
+                            env->python_version);
+    stage_repair(work, REPAIR_INCOMPLETE,
+                 mem_printf("%s; to accept that, use --python 3.%u", note,
+                            doc_python_minor(env->python_version)));
+    stage_note_as(work, MESSAGE_OTHER_PYTHON, note);
+}
+
+/* The code of the note withholds the mark (node/score/summary.c). */
+static enum stage_result refuse_namesake(struct prepare_work *work, const struct describe_row *row)
+{
+    owned_mem char *why = mem_printf("%s: %s", row->place, row->words);
+    stage_note_as(work, MESSAGE_UNSUPPORTED,
+                  mem_printf("another package needs %s, and would get its public namesake", row->name));
+    return stage_fail_modules(work, BLAME_PROJECT, why);
 }
 
 /* A fallback may have changed the Python, so describe.py cannot write this note. */
@@ -578,10 +658,7 @@ static enum stage_result use_env(struct prepare_work *work)
     stage_name_python(work, env->python_version);
     note_untested_pythons(work, env);
     if (unmet)
-        stage_note_as(work, MESSAGE_OTHER_PYTHON,
-                      mem_printf("the project asks for Python %s, which %s; %s is used", unmet,
-                                 work->self.python[0] ? "no node has" : "this node does not have",
-                                 env->python_version));
+        note_unmet_python(work, env, unmet);
     const struct prepare_given *given = &work->extended;
     owned_mem char *left_out =
         mem_printf("%s%s", given->versions ? given->left_out : "", env->left_out);
@@ -590,7 +667,10 @@ static enum stage_result use_env(struct prepare_work *work)
     if (given->ignored)
         note_join(work, env);
     note_lines(work, MESSAGE_CHANGED_REQUIREMENT, left_out);
-    note_namesakes(work, env);
+    const struct describe_row *replaced = note_namesakes(work, env);
+    if (replaced)
+        return refuse_namesake(work, replaced);
+    judge_lists(work, env);
     note_lines(work, MESSAGE_CHANGED_REQUIREMENT, find_older(work, env));
     if (work->self.describe.lists[work->self.list].is_guessed)
         write_job_file(work, "given-set", given->versions); /* for own_plugins.py */

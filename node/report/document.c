@@ -259,6 +259,7 @@ static void put_project(struct json_out *out, const struct view *view,
     document_put_mark(out, "nota", mark_has_nota(project), project->marks.nota_e5);
     if (!view->is_student) {
         suite_verdict_put(out, suite_verdict_of_project(view->doc->req, project));
+        put_optional(out, "repair", project->repair.kind ? project->repair.text : NULL);
         caveats_put(summary, project, out);
     }
     if (project->adjustment)

@@ -1,5 +1,5 @@
 /* caveats: the notes that say how a run of a project's own tests differed from the project's
- * declarations. proto/base/messages.tbl has their codes. They change no verdict and no mark, and
+ * declarations. proto/base/messages.tbl has their codes. They are only reported, and
  * exist only if `summary.knows_caveats`. Does no I/O. */
 #ifndef NODE_SCORE_CAVEATS_H
 #define NODE_SCORE_CAVEATS_H

@@ -179,5 +179,6 @@ struct parts_result *parts_join(const struct doc *doc, uint32_t p, uint32_t m, s
     whole->exit_code = worst->exit_code;
     whole->limit = worst->limit;
     whole->is_over_limit = worst->is_over_limit;
+    whole->skips_itself = worst->skips_itself;
     return steal_ptr(&self);
 }

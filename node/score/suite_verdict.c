@@ -21,13 +21,14 @@ enum suite_verdict suite_verdict_of_project(const struct doc_req *req,
     if (project->phase != SUMMARY_FINISHED)
         return SUITE_UNFINISHED;
     if (summary_bad(tally) > 0 || project->fault_count > 0 ||
+        project->repair.kind == REPAIR_FAILED ||
         (summary_is_bad(project->outcome) && project->blame != BLAME_CLUSTER))
         return SUITE_FAILED;
-    if (!project->has_nota)
+    if (!project->has_nota || project->repair.kind != REPAIR_NONE)
         return SUITE_INCOMPLETE;
     if (project->outcome == OUTCOME_CANCELLED)
         return SUITE_CANCELLED;
-    bool has_tests = summary_good(tally) + tally->skipped + tally->xfailed > 0;
+    bool has_tests = summary_good(tally) + tally->skipped + tally->xfailed > project->skipped_modules;
     return has_tests ? SUITE_PASSED : SUITE_NO_TESTS;
 }
 

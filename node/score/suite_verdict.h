@@ -13,7 +13,7 @@ enum suite_verdict {
     SUITE_PASSED,
     SUITE_NO_TESTS,
     SUITE_CANCELLED,
-    SUITE_INCOMPLETE, /* nothing failed, but results are missing, as after a fault of the mesh */
+    SUITE_INCOMPLETE, /* nothing failed, but the mesh lacks results or a part of the set-up */
     SUITE_FAILED,     /* a test, the set-up or something outside of the tests failed */
     SUITE_VERDICTS
 };

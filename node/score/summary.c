@@ -303,6 +303,7 @@ void summary_count_module(struct summary_project *self, struct summary_module *m
     if (module->rec) {
         add_fault(self, &module->rec->fault);
         self->repeated = module->rec->repeated ? module->rec->repeated : self->repeated;
+        self->skipped_modules += module->rec->skips_itself;
         self->only_alone += module->rec->only_alone;
         self->only_together += module->rec->only_together;
         self->coverage = module->rec->coverage ? module->rec->coverage : self->coverage;
@@ -413,6 +414,15 @@ static void check_unsupported(struct summary_project *self, const struct summary
     self->has_nota = false;
 }
 
+/* A test may have been skipped for want of a part that was left out. */
+static void check_repair(struct summary_project *self, const struct doc_plan *plan)
+{
+    if (plan && self->phase == SUMMARY_FINISHED && self->has_nota &&
+        plan->setup.outcome == OUTCOME_NONE &&
+        (plan->repair.kind != REPAIR_LEFT_OUT || self->tally.skipped > 0))
+        self->repair = plan->repair;
+}
+
 static void check_unmarked(struct summary_project *self, const struct doc_grading *grading)
 {
     bool awaits_tests = self->standing.awaits_tests || (grading && grading->is_unmarked);
@@ -459,6 +469,7 @@ static void fill_project(struct summary *self, const struct doc *doc, uint32_t p
     check_unsupported(project, &self->modules[project->first_module]);
     if (p < self->project_count)
         check_unmarked(project, self->grading);
+    check_repair(project, plan);
     as_of_fill(project, &self->modules[project->first_module], doc);
     project->caveat_count = caveats_count(self, project);
     project->marks = summary_marks_of(&project->tally, self->scale);

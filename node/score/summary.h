@@ -157,6 +157,8 @@ struct summary_project {
     size_t note_count;
     struct doc_words note_codes; /* as in struct doc_plan */
     size_t caveat_count;         /* see caveats.h */
+    struct repaired repair;        /* if it has a nota, and this repair keeps it from passing */
+    uint64_t skipped_modules;    /* that skip themselves; each is one of `tally.skipped` */
     const char *unset;           /* as in struct doc_recipe */
     enum summary_phase phase; /* finished: planned and every module is */
     enum outcome outcome;     /* of the whole, when finished: the worst of its modules' */

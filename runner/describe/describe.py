@@ -18,6 +18,7 @@
                       "rows": [{…}],                     the others: see describe_reader.py
                       "overrides": str, "is_resolved": bool},   optional, see describe_uv.py
                                   and "is_given", "extends_given", "is_guessed" and "supplies", see describe_given.py
+                                  and "declared", see describe_repairs.py
      "full": the same with what else the project says; null for no more
      "grouped": the same with all groups for tests, see describe_groups.py; null for no more
      "extended": the same with the extras of a workflow; null for no more
@@ -60,6 +61,7 @@
      "setup": {"commands": [str], "folder": str, "is_of_tox": bool}|null,    see describe_setup.py
      "settings": {…},               of testmesh.ini, see describe_recipe.py
      "refusal": str|null,           why the request cannot be met
+     "repair": {"kind": int, "text": str},  see describe_repairs.py; optional
      "facts": str,                  lines for the recipe
      "notes": [str], "note_codes": [str or null]}
 

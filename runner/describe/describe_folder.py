@@ -21,6 +21,7 @@ from describe_project import Project
 from describe_python import PythonChoice, find_python, may_need_newer
 from describe_questions import load_answers
 from describe_recipe import quote_settings
+from describe_repairs import check_database, mark_declared
 from describe_request import Request, add_requested, expand_self_install
 from describe_requirements import own_dependencies
 from describe_result import Description, Source, Tests
@@ -120,6 +121,8 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
     refusal = add_requested(owner, asked, lists.longest_first(), packages) or tox_refusal
 
     services = find_services(project, testmesh.services, asked, [row.head for row in lists.basic.rows])
+    if ci and testmesh.services is None and not asked.services:
+        check_database(project, ci, asked)
     run["env"] = gather_variables(project, asked, testmesh, tox, ci, services, run["env"])
     parts = keep_own(owner, lists)
     for part in parts:
@@ -142,7 +145,9 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
         lists = (drop_students_lists if are_all else let_given_decide)(project, lists)
     if are_all:
         run["has_fixed_packages"] = True
-    plain = in_plain_form(owner, lists)
+    plain = in_plain_form(owner, lists, asked.given)
+    if not asked.given:
+        mark_declared(project, lists, plain, tox)
     pinned = find_pinned(project, plain.full, run)
     unsupported = asked.is_as_author and \
         find_unsupported(owner, plain.full or plain.basic, (lists.full or lists.basic).rows)
@@ -189,4 +194,5 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
         date=date, tox=tox.name if tox else None, run=run if any(run.values()) else {}, services=services.wanted,
         settings=quote_settings(project, testmesh, asked.given), questions=list(project.questions.values()),
         refusal=None if project.questions else refusal, notes=project.notes, facts=project.facts, pinned=pinned,
-        workflow_pythons=ci.all_pythons if ci and not tox and not asked.python else ())
+        workflow_pythons=ci.all_pythons if ci and not tox and not asked.python else (),
+        repair=project.gravest_repair)

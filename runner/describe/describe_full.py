@@ -137,12 +137,12 @@ def find_full(project: Project, found: PackageList) -> Optional[PackageList]:
         django = [] if "django" in full.names else ["Django" if full.names else django_version(project)]
         full.put(parse_items(django + ["pytest-django"]), DJANGO_SOURCES[not is_managed])
     lock, pins = read_lock_pins(project)
-    has_versions = any(name.lower().endswith((".txt", "uv.lock", "pylock.toml")) for name in basic_files)
-    if not full.used and (has_versions or not pins or not found.rows):
+    if not full.used and (found.has_versions or not pins or not found.rows):
         return None
     full.lines.put_settings()
     project.notes[:] = [note for note in project.notes if NOT_INSTALLED not in note]
     named = ([found.source] if found.source != "none" else []) + full.used
     pinned = place_rows(project, pins, lock) if pins else ()
     return PackageList(" + ".join(named[:4] + ([lock] if pins else [])), "%s in the project" % " and ".join(named[:4]),
-                       (*found.rows, *full.lines.rows), found.constraints + pinned, basic_files + full.lines.files)
+                       (*found.rows, *full.lines.rows), found.constraints + pinned, basic_files + full.lines.files,
+                       flaw=found.flaw or next(iter(full.lines.flaws), None))

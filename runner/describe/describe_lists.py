@@ -4,7 +4,7 @@ This is the one place that decides which sources count. The other modules read a
 """
 from dataclasses import replace
 from functools import partial
-from typing import List, NamedTuple, Optional, Tuple
+from typing import List, NamedTuple, Optional
 
 from describe_ci import Ci
 from describe_full import find_full, note_unneeded
@@ -77,8 +77,10 @@ def add_versions(project: Project, lists: Lists, testmesh: Settings, python: str
     add_constraints(project, testmesh, lists.longest_first())
 
 
-def in_plain_form(project: Project, lists: Lists) -> Lists:
-    """Returns the lists as an installer may see them. A rejected row outside of the basic list costs only a note."""
+def in_plain_form(project: Project, lists: Lists, has_given_tests: bool) -> Lists:
+    """Returns the lists as an installer may see them. A rejected row outside of the basic list costs only a note, unless
+    it names an index."""
+    kept = ("offer",) if has_given_tests else ("offer", "index")
     title = partial(title_of, project)
 
     def locate(item: str, source: str) -> str:
@@ -90,20 +92,19 @@ def in_plain_form(project: Project, lists: Lists) -> Lists:
                        bool(found.extends_given))
             for each in (found.rows, found.constraints))
         plain = replace(found, rows=rows, constraints=constraints, rejected=rejected + more)
-        add_origins(project, plain, found.list_locks())
+        add_origins(project, plain, found.list_locks(), has_given_tests)
         return plain
 
-    def check_longer(found: PackageList, kept: Tuple[str, ...] = ("offer",)) -> PackageList:
+    def check_longer(found: Optional[PackageList]) -> Optional[PackageList]:
+        if not found:
+            return None
         plain = check(found, [])
         return replace(plain, rejected=[each if each in basic.rejected or each["kind"] in kept else
                                         dict(each, kind="spare") for each in plain.rejected])
 
     basic = check(lists.basic, project.notes)
-    full = lists.full and check_longer(lists.full)
+    full = check_longer(lists.full)
     if full:  # If not all of its lines go together, the first ones have the most weight.
         by_line = {write_row(row): row for row in basic.rows + full.rows}
         full.rows = tuple(sorted(by_line.values(), key=lambda row: row.text != PRE))
-    return Lists(basic, full, lists.grouped and check_longer(lists.grouped),
-                 lists.extended and check_longer(lists.extended),
-                 *(each and check_longer(each, ("offer", "index"))
-                   for each in (lists.of_job, lists.named, lists.whole)))
+    return Lists(basic, full, *map(check_longer, lists[2:]))

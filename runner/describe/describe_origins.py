@@ -8,12 +8,13 @@ import re
 from dataclasses import replace
 from typing import Dict, Iterator, List, NamedTuple, Set
 
+from describe_full import DJANGO_SOURCES
 from describe_locks import valid_packages
 from describe_project import INPUT_ERRORS, Project, abbreviate_list, normalise, read_once, strings, table
 from describe_reader import ALSO_PUBLIC, Rejection, mask_credentials, write_row
-from describe_requirements import PackageList
+from describe_requirements import ORIGINS, PackageList
 from describe_rows import ALLOW_HINT, INDEX_OPTIONS, LINK_OPTIONS, Row, Rows, join_marker, parse_row
-from describe_sources import PUBLIC_INDEX, tables
+from describe_sources import PUBLIC_INDEX, declared_indexes, general_indexes, tables
 
 TORCH_BUILD = re.compile(r"==[\w.!]+\+(cpu|cu\d|rocm|xpu)")  # as in runner/env/list_policy.c
 TORCH_URL = re.compile(r"https?://download(?:-r2)?\.pytorch\.org/[^\s\"']*")
@@ -52,15 +53,25 @@ def read_pipfile_lock(project: Project) -> Iterator[Locked]:
     except INPUT_ERRORS:
         return
     urls = {str(source.get("name")): source.get("url") for source in tables(table(lock, "_meta").get("sources"))}
+    first = next(iter(urls), None)
     for name, value in {**table(lock, "develop"), **table(lock, "default")}.items():
-        yield Locked("Pipfile.lock", normalise(name), urls.get(str(table(value).get("index"))),
+        yield Locked("Pipfile.lock", normalise(name), urls.get(str(table(value).get("index", first))),
                      strings(table(value).get("hashes")))
+
+
+def read_pdm_lock(project: Project) -> Iterator[Locked]:
+    """This lock does not say where a package is from, so each may be from the project's first index."""
+    urls = [url for place, url in general_indexes(project) if "pdm" in place and not is_dispensable(project, url)]
+    lock = table(project.toml("pdm.lock")) if urls and project.exists("pdm.lock") else {}
+    for package in valid_packages(lock.get("package")):
+        yield Locked("pdm.lock", normalise(package["name"]), urls[0],
+                     [str(file.get("hash")) for file in tables(package.get("files"))])
 
 
 @read_once
 def read_bound(project: Project) -> List[Locked]:
     """Returns the packages that a lock takes from another index than the public one."""
-    return [package for package in (*read_toml_locks(project), *read_pipfile_lock(project))
+    return [package for package in (*read_toml_locks(project), *read_pipfile_lock(project), *read_pdm_lock(project))
             if isinstance(package.url, str) and re.fullmatch(r"https?://\S+", package.url)
             and not PUBLIC_INDEX.match(package.url)]
 
@@ -86,12 +97,35 @@ def bind_to_lock(project: Project, found: PackageList, locks: Set[str]) -> List[
     return offers
 
 
-def add_origins(project: Project, found: PackageList, locks: Set[str]) -> None:
-    """Completes the list `found`, which is in plain form, and follows the `locks`."""
+def is_dispensable(project: Project, url: str) -> bool:
+    """Whether the public index has the same packages as this one, or is asked before it. TestPyPI is for publishing."""
+    return url.startswith(ALSO_PUBLIC) or any(
+        index["url"] == url and (index.get("priority") == "supplemental" or
+                                 "//test.pypi.org/" in url and index.get("default") is not True)
+        for _, index in declared_indexes(project))
+
+
+def insist_on_indexes(project: Project, found: PackageList, locks: Set[str]) -> None:
+    """Turns the offers of general indexes into demands, unless a lock says where each package is from."""
+    locked = {row.name for row in found.rows + found.constraints if row.place.file in locks}
+    if all(not row.name or row.name in locked or row.place.source in (*ORIGINS, *DJANGO_SOURCES) for row in found.rows):
+        return
+    for each in found.rejected:
+        if each["kind"] == "offer" and "name" not in each and not is_dispensable(project, each["value"]):
+            each.update(kind="index", words="packages come from the index %.200s; %s" % (each["value"], ALLOW_HINT))
+
+
+def add_origins(project: Project, found: PackageList, locks: Set[str], has_given_tests: bool) -> None:
+    """Completes the list `found`, which is in plain form, and follows the `locks`. For a project's own tests, no package
+    of the node's index may replace a private one."""
     locked = bind_to_lock(project, found, locks)
     urls = {offer["value"].rstrip("/") for offer in locked}
     found.rejected = [each for each in found.rejected
-                      if each["kind"] != "offer" or each["value"].rstrip("/") not in urls] + locked
+                      if each["kind"] != "offer" or each["value"].rstrip("/") not in urls]
+    if not has_given_tests:
+        insist_on_indexes(project, found, locks)
+        found.checks_hashes = bool(locked) or None
+    found.rejected += locked
     found.has_torch_builds = any(TORCH_BUILD.search(row.plain_versions)
                                  for row in found.rows + found.constraints) or None
 

@@ -10,7 +10,7 @@ import glob
 import os
 import re
 import stat
-from typing import Any, Callable, Dict, List, Optional, Sequence, Set, TypeVar
+from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple, TypeVar
 
 from describe_document import document_text
 from describe_places import find_repository_top
@@ -26,6 +26,7 @@ except ImportError:
 FILE_MAX = 1 << 20
 LIST_MAX = 8 << 20  # bytes of a .txt or .lock file, which may list the hash of every wheel
 LINES_MAX = 10000
+LEFT_OUT, INCOMPLETE, FAILED = 1, 2, 3  # the kinds of repairs, as in proto/base/repair.h
 NOTES_MAX = 40
 TEXT_MAX = 500
 TOP = "{testmesh:root}"  # In variables, the harness replaces this by the path of the upload.
@@ -71,6 +72,7 @@ class Project:
         self.lender = ""  # the prefix in `above` whose list of packages the project takes, if it has none
         self.notes: List[str] = []
         self.facts: List[str] = []  # like notes, but they cannot explain a result; the recipe shows them
+        self.gravest_repair: Tuple[int, str] = (0, "")
         self.ini_files: List[Dict[str, Any]] = []  # every testmesh.ini of the upload, parsed (describe_settings.py)
         self.is_primary = False    # It is being described, and is no mere source of packages, as a local package is.
         self.is_as_author = False  # as in Request; set only for the folder that is described
@@ -113,6 +115,11 @@ class Project:
             self.notes[NOTES_MAX // 2:NOTES_MAX // 2 + 2] = ["further notes are left out here: the limit is %d" %
                                                              NOTES_MAX]
         self.notes.append(text)
+
+    def repair(self, kind: int, text: str) -> None:
+        """Records that the tests will not run as the project declares. The first of the gravest kind counts."""
+        if kind > self.gravest_repair[0]:
+            self.gravest_repair = kind, text
 
     def first(self, items: Sequence[Item], limit: int, what: str) -> List[Item]:
         """Returns at most `limit` items. If there are more, a note says so."""

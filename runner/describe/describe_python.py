@@ -18,7 +18,7 @@ from describe_ci import Ci
 from describe_conda import read_conda_environment
 from describe_date import Date, cap_pythons, minor_of
 from describe_poetry import to_specifier
-from describe_project import INPUT_ERRORS, Project, table
+from describe_project import INCOMPLETE, INPUT_ERRORS, Project, table
 from describe_reader import choose_python
 from describe_settings import Settings, read_python
 from describe_skip import is_searched
@@ -43,6 +43,11 @@ def find_python(project: Project, request: Request, settings: Settings, declared
     """Chooses among `date.pythons`. `declared` is the project's requires-python."""
     project_range = settings.python or declared
     is_class = request.class_python is not None
+    if not is_class and not request.python:  # Pass over a version whose release here is too old or too new.
+        unfit = {release.rpartition(".")[0] for release in request.here if not choose_python(project_range, [release])}
+        fit = [version for version in date.pythons if version not in unfit]
+        if choose_python(project_range, fit) and choose_python(project_range, sorted(unfit)):
+            date = date._replace(pythons=fit)
     required = read_python(request.class_python or "") or None if is_class else project_range
     version = requested_python(request, required) or python_of_tox(request, settings, required)
     if version or request.python:
@@ -60,6 +65,8 @@ def find_python(project: Project, request: Request, settings: Settings, declared
     if releases and not choose_python(required, releases):
         note = "the project asks for Python %s; %s is used" % (required, releases[0])
         project.note(note if request.python else OtherPython(note))
+        if not request.python:
+            project.repair(INCOMPLETE, note + "; to accept that, use --python " + found.version)
     version = choose_python(required, releases) or found.version
     if is_class and version and not choose_python(project_range, [version]):
         project.note("the project asks for Python %s, but the whole class runs on %s" % (project_range, version))

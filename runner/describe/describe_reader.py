@@ -12,8 +12,8 @@ The other rows are rejections, which the node allows or refuses. The description
     {"kind": "syntax"}                      an invalid requirement
     {"kind": "wrong"}                       any other option
 
-Each also has "place" (the user's file and line), and the "reason" code and message ("words") for a refusal. A source
-or URL that names its package has that in "name".
+Each also has "place" (the user's file and line), and the "reason" code and message ("words") for a refusal. A source,
+URL or offer that names its package has that in "name".
 """
 import re
 from dataclasses import replace
@@ -74,7 +74,8 @@ def reject(row: Row, place: str) -> Optional[Rejection]:
         kind, reason, value = "offer", "requirement-option", row.index
         words = "the node's index replaces %.200s, so a package from there gives way to its namesake; %s" % (
             row.index, ALLOW_HINT)
-    name = {"name": row.located_name} if row.located_name and kind in ("source", "url") else {}
+    name = {"name": row.located_name} if row.located_name and kind in ("source", "url") else \
+        {"name": row.name} if kind == "offer" and row.name else {}
     return {"kind": kind, "reason": reason, "place": place, "words": mask_credentials(words),
             "value": mask_credentials(value), **name} if kind else None
 

@@ -54,6 +54,7 @@ OTHER_LOCKS = (
 )
 # The sources of rows that the request or the format of the tests adds.
 ORIGINS = OF_FORMAT, OF_OPTION, OF_COVERAGE = "the format of the tests", "--with", "coverage"
+CONDA_LINE = re.compile(r"\s*[\w.-]+(=\d[\w.!+]*(=[\w.]+)?|\s+\d[\w.!+]*\s+\w[\w.]*(\s+[\w/-]+)?)\s*(#.*)?$")
 NOT_INSTALLED = "belongs to another tool, so its packages are not installed"
 
 
@@ -67,7 +68,7 @@ def make_portable(line: str) -> Tuple[str, Optional[str]]:
         return "#", "%s is a folder on another machine" % listed.group(1)
     if listed:
         return "%s==%s" % listed.groups()[:2], None
-    if re.match(r"\s*[\w.-]+(=\d[\w.!+]*(=[\w.]+)?|\s+\d[\w.!+]*\s+\w[\w.]*(\s+[\w/-]+)?)\s*(#.*)?$", line):
+    if CONDA_LINE.match(line):
         return conda_line(line.partition("#")[0])
     found = re.match(r"\s*([A-Za-z0-9][\w.-]*)\s*(==\s*[^;#\s]+|@\s*file:///\S+)?\s*(#.*)?$", line)
     if not found:
@@ -81,8 +82,9 @@ def make_portable(line: str) -> Tuple[str, Optional[str]]:
     return line, None
 
 
-def repair_lines(project: Project, text: str, name: str) -> Iterator[str]:
-    """Yields the lines of the file `name` in a form that pip would accept, and notes each change."""
+def repair_lines(project: Project, text: str, name: str, flaws: List[str]) -> Iterator[str]:
+    """Yields the lines of the file `name` in a form that pip would accept, and notes each change. Adds the note to
+    `flaws` too, unless Conda reads such a line."""
     is_form_noted = False
     for number, written in enumerate(text.translate(INVISIBLE_CHARACTERS).splitlines(), 1):
         written = make_relative(written)
@@ -90,7 +92,9 @@ def repair_lines(project: Project, text: str, name: str) -> Iterator[str]:
         if line not in (written, "#") and not (change or is_form_noted) and is_requirement(line):
             change, is_form_noted = "pip would refuse lines of this form; this one is read as " + line, True
         if change:
-            project.note("%s line %d: %s" % (title_of(project, name), number, change))
+            note = "%s line %d: %s" % (title_of(project, name), number, change)
+            project.note(note)
+            flaws += [] if CONDA_LINE.match(written) else [note + "; correct the line"]
         yield line
 
 
@@ -112,7 +116,8 @@ class PackageList:
     files: List[str] = field(default_factory=list)  # the files and settings that were read
     overrides: Optional[Rows] = None    # these two come from describe_uv.py
     is_resolved: Optional[bool] = None
-    has_torch_builds: Optional[bool] = None  # see describe_origins.py
+    has_torch_builds: Optional[bool] = None  # these two come from describe_origins.py
+    checks_hashes: Optional[bool] = None
     is_given: Optional[bool] = None          # these six come from describe_given.py, for runner/env/describe.h
     extends_given: Optional[bool] = None
     is_guessed: Optional[bool] = None
@@ -120,17 +125,25 @@ class PackageList:
     imports: Optional[str] = None
     given_imports: Optional[str] = None
     rejected: List[Rejection] = field(default_factory=list)  # see describe_reader.py
+    flaw: Optional[str] = None      # why pip would refuse one of its files, whatever the index has
+    declared: Optional[str] = None  # see describe_repairs.py
+
+    @property
+    def has_versions(self) -> bool:
+        """Whether it is from requirements files or a lock, and not only from the package's metadata."""
+        return any(name.lower().endswith((".txt", "uv.lock", "pylock.toml")) for name in self.files)
 
     def list_locks(self) -> Set[str]:
         return {row.place.file for row in self.rows + self.constraints} & LOCK_FILES
 
 
-def place_rows(project: Project, rows: Sequence[Row], source: str, file: str = "", has_numbers: bool = False) -> Rows:
+def place_rows(project: Project, rows: Sequence[Row], source: str, file: str = "", has_numbers: bool = False,
+               root: str = "") -> Rows:
     """Returns the rows with their place and author. `source` is a setting of `file`, or the file itself. An empty
     setting gets a blank row, which keeps its author in the list."""
     file = file or source
     is_instructors = file in ORIGINS or is_given(project, file) or file == NAME and has_given_settings(project)
-    return tuple(replace(row, place=Place(source, row.place.number * has_numbers, file, is_instructors))
+    return tuple(replace(row, place=Place(source, row.place.number * has_numbers, file, is_instructors, root))
                  for row in rows or [Row()])
 
 
@@ -144,9 +157,16 @@ class ListBuilder:
         self.files: List[str] = []
         self.seen: Set[Tuple[str, bool]] = set()
         self.size = 0
+        self.root = ""  # the outermost file that is being read
+        self.flaws: List[str] = []
 
     def build(self, source: str, why: str) -> PackageList:
-        return PackageList(source, why, tuple(self.rows), tuple(self.constraints), self.files)
+        return PackageList(source, why, tuple(self.rows), tuple(self.constraints), self.files,
+                           flaw=next(iter(self.flaws), None))
+
+    def refuse(self, why: str) -> None:
+        self.project.note(ChangedRequirement(why))
+        self.flaws.append(why)
 
     def put(self, rows: Sequence[Row], source: str, file: str = "", has_numbers: bool = False,
             into_constraints: bool = False) -> None:
@@ -155,10 +175,10 @@ class ListBuilder:
         if self.size > LIST_MAX:
             self.project.note(ChangedRequirement("the requirements are larger than 8 MiB; the rest was ignored"))
         elif into_constraints:
-            self.constraints += place_rows(self.project, rows, source, file, has_numbers)
+            self.constraints += place_rows(self.project, rows, source, file, has_numbers, self.root)
         else:
             rows = [row.relative or row for row in rows]
-            self.rows += place_rows(self.project, rows, source, file, has_numbers)
+            self.rows += place_rows(self.project, rows, source, file, has_numbers, self.root)
 
     def put_list(self, rows: Sequence[Row], source: str, file: str = "") -> None:
         """Adds the requirements of a setting, and counts it among `files`."""
@@ -179,12 +199,12 @@ class ListBuilder:
             return
         text = self.project.read(name)
         if text is None:
-            self.project.note(ChangedRequirement("%s is required but cannot be read" % name))
+            self.refuse("%s is required but cannot be read" % name)
             return
         kind = document_kind(text)
         if kind:
-            self.project.note(ChangedRequirement("%s is %s, not a list of packages" % (name, kind) +
-                                                 self.project.remedy("; save it as plain text")))
+            self.refuse("%s is %s, not a list of packages" % (name, kind) +
+                        self.project.remedy("; save it as plain text"))
             return
         self.seen.add((name, into_constraints))
         self.files.append(name)
@@ -192,7 +212,8 @@ class ListBuilder:
 
     def put_text(self, text: str, name: str, depth: int, into_constraints: bool) -> None:
         """Adds lines in the format of a requirements file. Its includes are relative to the folder of `name`."""
-        for row in parse_lines(repair_lines(self.project, text, name)):
+        outer, self.root = self.root, self.root or name
+        for row in parse_lines(repair_lines(self.project, text, name, self.flaws)):
             target = row.is_include and self.resolve_include(name, row.value)
             is_missing = row.is_include and not target and is_given(self.project, name)
             if is_missing and is_students_include(name, row):
@@ -208,6 +229,7 @@ class ListBuilder:
                 self.put([row], name, has_numbers=True, into_constraints=into_constraints)
             elif not into_constraints:
                 self.put_project(row.extras, name, row.place.number)
+        self.root = outer
 
     def resolve_include(self, name: str, target: str) -> Optional[str]:
         """Returns the path of the file `target` that the file `name` includes, or None if the upload lacks it. The

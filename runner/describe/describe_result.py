@@ -1,5 +1,5 @@
 """The description of a project, and its JSON, which runner/env/describe.c reads. describe.py documents the keys."""
-from typing import Any, Dict, List, NamedTuple, Optional, Sequence
+from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_date import Date
 from describe_lists import Lists
@@ -48,18 +48,20 @@ class Description(NamedTuple):
     unborrowed: Optional[PackageList] = None
     pinned: Optional[PackageList] = None
     workflow_pythons: Sequence[int] = ()
+    repair: Tuple[int, str] = (0, "")
 
 
 def list_as_json(found: Optional[PackageList]) -> Optional[Dict[str, Any]]:
     keys = {"rows": "text", "rejected": "rows"}
     return {keys.get(key, key): write_rows(value) if isinstance(value, tuple) else value
-            for key, value in vars(found).items() if value is not None} if found else None
+            for key, value in vars(found).items() if value is not None and key != "flaw"} if found else None
 
 
 def as_json(found: Description) -> Dict[str, Any]:
     source, tests, lists, python = found.source, found.tests, found.lists, found.python
     optional = {"pinned": list_as_json(found.pinned), "whole": list_as_json(lists.whole),
-                "workflow_pythons": list(found.workflow_pythons)}
+                "workflow_pythons": list(found.workflow_pythons),
+                "repair": found.repair[0] and dict(zip(("kind", "text"), found.repair))}
     return {
         "name": source.name, "python_bytes": source.python_bytes, "src_layout": source.has_src_layout,
         "may_need_newer": source.may_need_newer, "editable": source.is_editable, "build": source.build,

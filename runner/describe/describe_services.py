@@ -25,6 +25,7 @@ DOCKER = re.compile(r"(?i)(testcontainers|pytest[-_]docker[\w-]*)\b")
 # Databases and brokers that no node starts, as an image or a variable names them.
 OTHER_SERVER = re.compile(r"(?i)mysql|mariadb|mongo|mssql|sqlserver|oracle|(elastic|open)search|cassandra|clickhouse"
                           r"|cockroach|neo4j|couch(db|base)|influxdb|dynamodb|memcache|rabbitmq|amqps?://|kafka")
+NO_DATABASE = re.compile(r"redis|memcache|rabbitmq|kafka")  # caches and brokers
 OF_DATABASE = re.compile(r"DB|DATABASE|SQL|POSTGRES|^PG")
 ACCOUNTS_MAX = 4  # each database takes 8 MB of the session's disk
 NAMES_MAX = 16
@@ -150,6 +151,16 @@ def list_unstarted(job: Job, values: Dict[str, str], services: Services, request
     supported = {server.name for server in SERVERS
                  if server in map(server_of, images) or server_variables(values, [server])}
     return sorted(others or supported - started)
+
+
+def list_absent_databases(job: Job, request: Request) -> List[str]:
+    """Returns the databases among the job's containers that no node has."""
+    names = set()
+    for service in job.services:
+        server, other = server_of(service.image), OTHER_SERVER.search(service.image)
+        if server.name in request.absent_services if server else other:
+            names.add(server.name if server else image_name(service.image))
+    return sorted(name for name in names if not NO_DATABASE.search(name))
 
 
 def find_containers(project: Project) -> List[Container]:

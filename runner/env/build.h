@@ -42,7 +42,7 @@ struct build_spec {
     const char *overrides; /* these three as in env_request */
     const char *mirror;
     bool is_resolved;
-    const char *fixed, *preferred; /* as in env_request; "" for none */
+    const char *fixed, *preferred, *declared; /* as in env_request; "" for none */
     const char *other_pythons; /* as in env_request; "" for none */
     /* Called with the lines of all packages that there will be, once they are known; with NULL when
      * that is over, and others may be chosen. Updates `content`. True: an environment with just

@@ -158,6 +158,11 @@ static void take_vars(struct build_command *self, const struct build *build,
     };
     for (size_t i = 0; i < countof(always); i++)
         var(self, always[i]);
+    /* The compilers that the node has checked: one in /usr/local may lead out of the sandbox. */
+    if (file_exists("/usr/bin/gcc"))
+        var(self, "CC=/usr/bin/gcc");
+    if (file_exists("/usr/bin/g++"))
+        var(self, "CXX=/usr/bin/g++");
     const char *temp = build->step == BUILD_COMPILE ? "/tmp" : seen->temp;
     var(self, keep(self, mem_printf("HOME=%s", temp)));
     var(self, keep(self, mem_printf("TMPDIR=%s", temp)));
@@ -523,6 +528,8 @@ int build_settings_write(const struct build *build, struct err *err)
         rc = write_list(build, AUTHORITIES, buf_str(&build->spec.settings->authorities), "", err);
     if (rc == 0)
         rc = write_list(build, "fixed.txt", build->spec.fixed, "", err);
+    if (rc == 0)
+        rc = write_list(build, "declared.txt", build->spec.declared, "", err);
     if (rc == 0)
         rc = write_list(build, "preferred.txt", build->spec.preferred, "", err);
     if (rc != 0)

@@ -101,7 +101,7 @@ static inline bool build_may_fit(const struct build *self)
 #define BUILD_EXIT_DIFFERS  98 /* DIFFERS in mirror.py */
 
 #define BUILD_ARGS_MAX  64
-#define BUILD_VARS_MAX  (ENV_SETTINGS_MAX + 20)
+#define BUILD_VARS_MAX  (ENV_SETTINGS_MAX + 22)
 #define BUILD_BINDS_MAX (ENV_BINDINGS_MAX + PYTHON_BINDS_MAX + 8)
 
 /* One step's program and what it may see. */

@@ -131,6 +131,13 @@ int build_sift_take(struct build *self, const struct buf *json, struct buf *pins
     buf_puts(pins, json_in_str(report, "pins", ""));
     read_notes(self, json_object_get(report, "left_out"), &omitted->notes);
     read_notes(self, json_object_get(report, "older"), &omitted->older);
+    enum repair_kind repair = repair_kind_of(json_in_int(report, "repair", 0));
+    if (repair > omitted->repair) {
+        const char *note = json_in_str(report, "repair_note", "");
+        omitted->repair = repair;
+        buf_clear(&omitted->repair_note);
+        env_settings_redact(self->spec.settings, note, strlen(note), &omitted->repair_note);
+    }
     omitted->is_from_index |= json_is_true(json_object_get(report, "from_index"));
     int rc = use_lists(self, requirements, mem_strdup(json_in_str(report, "constraints", "")), err);
     if (rc == 0 && !follows_request(self)) {

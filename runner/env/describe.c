@@ -89,6 +89,8 @@ static struct describe_list take_list(const json_t *from)
         .supplies = mem_strdup(json_in_str(from, "supplies", "")),
         .imports = mem_strdup(json_in_str(from, "imports", "")),
         .given_imports = mem_strdup(json_in_str(from, "given_imports", "")),
+        .declared = mem_strdup(json_in_str(from, "declared", "")),
+        .checks_hashes = json_in_bool(from, "checks_hashes", false),
         .has_torch_builds = json_in_bool(from, "has_torch_builds", false),
         .mirror = take_json(json_object_get(from, "mirror"), JSON_OBJECT),
         .source = mem_strndup(json_in_str(from, "source", "none"), NOTE_MAX),
@@ -116,6 +118,7 @@ static void free_list(struct describe_list *self)
     free(self->constraints);
     free(self->overrides);
     free(self->supplies);
+    free(self->declared);
     free(self->imports);
     free(self->given_imports);
     free(self->mirror);
@@ -222,6 +225,9 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->near = dup_or_null(root, "near");
     self->refusal = dup_or_null(root, "refusal");
     self->is_unsuitable = json_in_bool(root, "is_unsuitable", false);
+    const json_t *repair = json_object_get(root, "repair");
+    self->repair_text = dup_or_null(repair, "text");
+    self->repair = repair_kind_of(self->repair_text ? json_in_int(repair, "kind", 0) : 0);
     self->notes =
         take_strings(json_object_get(root, "notes"), NOTES_MAX, NOTE_MAX, false, &self->note_count);
     self->note_messages = mem_new_array(self->note_count + 1, sizeof *self->note_messages);
@@ -256,6 +262,7 @@ void describe_fini(struct describe *self)
     free_strings(self->test_files, self->test_file_count);
     free_strings(self->notes, self->note_count);
     free(self->note_messages);
+    free(self->repair_text);
     free_strings(self->build_path, self->build_path_count);
     free_strings(self->other_pythons, self->other_python_count);
     free_question(&self->question);

@@ -10,6 +10,7 @@
 #include "proto/base/err.h"
 #include "proto/base/json.h"
 #include "proto/base/message.h"
+#include "proto/base/repair.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -81,6 +82,8 @@ struct describe_list {
     char *supplies;        /* then lines "PACKAGE MODULE…": it is wanted only for these modules */
     /* Of LIST_PINNED: the modules that the student's code and the instructor's tests import */
     char *imports, *given_imports;
+    char *declared;        /* as in struct env_request; may be "" */
+    bool checks_hashes;    /* a package of a lock's index must have its hash, in any mode */
     bool has_torch_builds; /* it has versions such as 2.5.1+cpu, which may lose that label */
     char *mirror;       /* likewise; or NULL */
     char *source;       /* "requirements.txt", "pyproject.toml [dependency-groups] test", "none" */
@@ -147,6 +150,8 @@ struct describe {
     char *near;    /* if no tests are found: why, and files that nearly match; or NULL */
     char *refusal; /* why the request cannot be met, such as an unknown extra; or NULL */
     bool is_unsuitable; /* `refusal` is about compiled code that this node cannot load */
+    enum repair_kind repair; /* the gravest so far; later stages may raise it */
+    char *repair_text;       /* as in struct repaired */
     char **notes;  /* for the user */
     enum message *note_messages; /* of each note */
     size_t note_count;

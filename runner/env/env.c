@@ -125,6 +125,7 @@ static void start_build(struct env_store *self, struct entry *entry)
         .overrides = entry->wish.overrides,
         .fixed = entry->wish.fixed,
         .preferred = entry->wish.preferred,
+        .declared = entry->wish.declared,
         .is_resolved = entry->wish.is_resolved,
         .mirror = entry->wish.mirror,
         .other_pythons = entry->wish.other_pythons,
@@ -347,6 +348,8 @@ void env_make_key(const struct env_store *self, const struct wish *wanted,
         buf_printf(&text, "leave out:\n%s", wanted->leave_out);
     if (*wanted->preferred != '\0')
         buf_printf(&text, "fixed:\n%spreferred:\n%s", wanted->fixed, wanted->preferred);
+    if (*wanted->declared != '\0')
+        buf_printf(&text, "declared:\n%s", wanted->declared);
     if (wanted->as_of != NULL)
         buf_printf(&text, "as of %s\n", wanted->as_of);
     if (wanted->generation > 0)
@@ -393,6 +396,7 @@ static int read_request(const struct env_store *self, const struct env_request *
     out->requirements = mem_printf("%s%s", wanted, adds_pytest ? "pytest\n" : "");
     out->overrides = mem_strdup(request->overrides != NULL ? request->overrides : "");
     out->fixed = mem_strdup(request->fixed != NULL ? request->fixed : "");
+    out->declared = mem_strdup(request->declared != NULL && !out->needs_all ? request->declared : "");
     owned_buf preferred = BUF_INIT;
     requirements_put_pins(request->preferred != NULL ? request->preferred : "", &preferred);
     out->preferred = mem_strdup(buf_str(&preferred));

@@ -190,6 +190,7 @@ struct env {
      * defines them, at most ENV_MISSING_MAX bytes; "" for a complete environment */
     const char *missing;
     const char *older; /* a note on each older wheel that replaces a failed build; may be "" */
+    struct repaired repair; /* the gravest change to a declared list; its text is the note on it */
     bool has_missing_from_index; /* the index lacks one of them: no failed build, no conflict */
     bool has_failed_build;       /* a package was left out or replaced after its build had failed */
     uint64_t bytes;
@@ -240,6 +241,8 @@ struct env_request {
     bool is_resolved;
     /* Lines of the lists that were installed together before, and are never left out; or NULL. */
     const char *fixed;
+    /* The lists that the project declares, as sift.py reads them; NULL if all lines are of one. */
+    const char *declared;
     /* Lines NAME==VERSION that hold unless a requirement needs another version; or NULL. */
     const char *preferred;
     /* The tags and digests of a caller's wheels, as mirror.py reads them; or NULL. With them, pytest

@@ -80,6 +80,7 @@ void env_entry_fill(struct env_store *self, struct entry *entry, const struct py
         .left_out = buf_str(&entry->omitted.notes),
         .missing = buf_str(&entry->omitted.lines),
         .older = buf_str(&entry->omitted.older),
+        .repair = {entry->omitted.repair, buf_str(&entry->omitted.repair_note)},
         .has_missing_from_index = entry->omitted.is_from_index,
         .has_failed_build = entry->omitted.has_failed_build,
         .bytes = home->bytes,

@@ -27,7 +27,7 @@ struct wish {
     char *constraints;
     char *indexes; /* URLs of further indexes, one on each line */
     char *overrides;
-    char *fixed, *preferred; /* as in env_request; never NULL */
+    char *fixed, *preferred, *declared; /* as in env_request; never NULL */
     bool is_resolved;
     bool needs_all;
     char *leave_out; /* as in env_request */
@@ -46,7 +46,7 @@ static inline struct wish env_wish_copy(const struct wish *from)
     char **const texts[] = {&copy.requirements, &copy.constraints, &copy.indexes,
                             &copy.overrides,    &copy.leave_out,   &copy.as_of,
                             &copy.mirror,       &copy.other_pythons, &copy.fixed,
-                            &copy.preferred};
+                            &copy.preferred,    &copy.declared};
     for (size_t i = 0; i < countof(texts); i++)
         *texts[i] = str_dup_or_null(*texts[i]);
     copy.versions = NULL;
@@ -61,6 +61,7 @@ static inline void env_wish_fini(struct wish *self)
     free(self->overrides);
     free(self->fixed);
     free(self->preferred);
+    free(self->declared);
     free(self->as_of);
     free(self->other_pythons);
     free(self->versions);

@@ -126,7 +126,7 @@ static int read_settings(struct env_store *self, const struct env_config *config
         log_warn("variable_ignored", "%.*s", (int)strcspn(at, "\n"), at);
     const char *risk = self->uv == NULL ? env_settings_explain_pip_risk(settings) : NULL;
     if (risk != NULL)
-        add_warning(self, risk);
+        return err_set(err, ERR_INVALID, "%s", risk);
     return settings->error != NULL ? err_set(err, ERR_INVALID, "%s", settings->error) : 0;
 }
 

@@ -2,6 +2,7 @@
  * a git URL, is used, left out with a note, or refused. */
 #include "runner/env/list_policy.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
 
@@ -101,7 +102,7 @@ static bool use_index(const struct list_policy *self, const char *url, struct li
 /* Handles an index from a tool's settings, given as "URL" or "URL REQUIREMENT". Returns false if
  * there is a requirement and its index cannot be used. */
 static bool apply_offer(const struct list_policy *self, const struct describe_row *row,
-                        struct list_texts *out)
+                        bool checks_hashes, struct list_texts *out)
 {
     const char *space = strchr(row->value, ' ');
     owned_mem char *url = mem_strndup(row->value, strcspn(row->value, " "));
@@ -110,15 +111,15 @@ static bool apply_offer(const struct list_policy *self, const struct describe_ro
         buf_printf(&out->requirements, "%s\n", space + 1);
     if (!is_usable && space == NULL)
         buf_printf(&out->notes, "%s: %s\n", row->place, row->words);
-    if (!is_usable && self->needs_all && row->hashes != NULL && *row->hashes != '\0') {
+    if (!is_usable && checks_hashes && row->hashes != NULL && *row->hashes != '\0') {
         buf_puts(&out->constraints, row->hashes);
         out->lacks_source = true;
     }
     return is_usable || space == NULL;
 }
 
-static int apply_row(const struct list_policy *self, const struct describe_row *row,
-                     struct list_texts *out, struct err *err)
+static int apply_row(const struct list_policy *self, const struct describe_list *list,
+                     const struct describe_row *row, struct list_texts *out, struct err *err)
 {
     switch (row->kind) {
     case DESCRIBE_ROW_INDEX:
@@ -129,7 +130,7 @@ static int apply_row(const struct list_policy *self, const struct describe_row *
                        row->place);
         return 0;
     case DESCRIBE_ROW_OFFER:
-        if (apply_offer(self, row, out))
+        if (apply_offer(self, row, self->needs_all || list->checks_hashes, out))
             return 0;
         break;
     case DESCRIBE_ROW_SPARE:
@@ -146,6 +147,7 @@ static int apply_row(const struct list_policy *self, const struct describe_row *
     if (self->needs_all)
         return refuse_row(row, out, err);
     buf_printf(&out->changes, "%s: left out: %s\n", row->place, row->words);
+    array_append(out->dropped, out->dropped_count, out->dropped_capacity, row);
     return 0;
 }
 
@@ -190,6 +192,7 @@ void list_texts_fini(struct list_texts *self)
     buf_fini(&self->constraints);
     buf_fini(&self->notes);
     buf_fini(&self->changes);
+    free(self->dropped);
 }
 
 int list_policy_apply(const struct list_policy *self, const struct describe_list *list,
@@ -198,7 +201,7 @@ int list_policy_apply(const struct list_policy *self, const struct describe_list
     buf_puts(&out->requirements, list->requirements);
     buf_puts(&out->constraints, list->constraints != NULL ? list->constraints : "");
     for (size_t i = 0; i < list->row_count; i++) {
-        if (apply_row(self, &list->rows[i], out, err) != 0)
+        if (apply_row(self, list, &list->rows[i], out, err) != 0)
             return (int)err->code;
     }
     if (list->has_torch_builds && !out->has_torch_index &&

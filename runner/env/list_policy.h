@@ -6,7 +6,8 @@
  *           if it is PyPI or a mirror, used if the operator allows it, and otherwise refused.
  *   offer   "URL" or "URL REQUIREMENT": an index in a tool's settings. Accepted in the same cases.
  *           Otherwise a URL alone gets a note, and a requirement is treated like `source`.
- *           In strict mode, a namesake replaces a package of a lock only if it has its hash.
+ *           In strict mode, or if the list `checks_hashes`, a namesake replaces a package of a
+ *           lock only if it has its hash.
  *   source  git+…, file:, ./x or x.whl. Left out with a note, or refused in strict mode.
  *   url     name @ https://…. Treated like `source`.
  *   syntax  A line that cannot be parsed. Treated like `source`.
@@ -34,6 +35,8 @@ struct list_texts {
     struct buf requirements, constraints;
     struct buf notes;     /* a line for each index that is dropped */
     struct buf changes;   /* a line for each requirement that is dropped or replaced */
+    const struct describe_row **dropped; /* the rows that are left out; they borrow from the list */
+    size_t dropped_count, dropped_capacity;
     bool lacks_source;    /* a row was refused, or must meet its hashes, because of its origin */
     bool has_torch_index; /* the project names PyTorch's index, and may use it */
 };

@@ -148,6 +148,8 @@ void omitted_put(const struct omitted *self, struct json_out *out)
     json_out_key_str(out, "left_out", buf_str(&self->notes));
     json_out_key_str(out, "missing", buf_str(&self->lines));
     json_out_key_str(out, "older", buf_str(&self->older));
+    json_out_key_uint(out, "repair", self->repair);
+    json_out_key_str(out, "repair_note", buf_str(&self->repair_note));
     json_out_key_bool(out, "missing_from_index", self->is_from_index);
     json_out_key_bool(out, "failed_build", self->has_failed_build);
     json_out_key_uint(out, "missing_since_ms", self->found_ms);
@@ -158,6 +160,8 @@ void omitted_read(struct omitted *self, const json_t *object)
     buf_puts(&self->notes, json_in_str(object, "left_out", ""));
     buf_puts(&self->lines, json_in_str(object, "missing", self->notes.len > 0 ? "?\n" : ""));
     buf_puts(&self->older, json_in_str(object, "older", ""));
+    self->repair = repair_kind_of(json_in_int(object, "repair", 0));
+    buf_puts(&self->repair_note, json_in_str(object, "repair_note", ""));
     self->is_from_index = json_is_true(json_object_get(object, "missing_from_index"));
     self->has_failed_build = json_in_bool(object, "failed_build", false);
     self->found_ms = (uint64_t)json_in_int(object, "missing_since_ms", 0);
@@ -166,12 +170,14 @@ void omitted_read(struct omitted *self, const json_t *object)
 void omitted_copy(struct omitted *self, const struct omitted *from)
 {
     omitted_fini(self);
-    *self = (struct omitted){.is_from_index = from->is_from_index,
+    *self = (struct omitted){.repair = from->repair,
+                             .is_from_index = from->is_from_index,
                              .has_failed_build = from->has_failed_build,
                              .found_ms = from->found_ms};
     buf_puts(&self->lines, buf_str(&from->lines));
     buf_puts(&self->notes, buf_str(&from->notes));
     buf_puts(&self->older, buf_str(&from->older));
+    buf_puts(&self->repair_note, buf_str(&from->repair_note));
 }
 
 void omitted_fini(struct omitted *self)
@@ -179,4 +185,5 @@ void omitted_fini(struct omitted *self)
     buf_fini(&self->lines);
     buf_fini(&self->notes);
     buf_fini(&self->older);
+    buf_fini(&self->repair_note);
 }

@@ -88,7 +88,7 @@ const char *env_settings_explain_pip_risk(const struct env_settings *self)
     if (self->no_index || others == NULL || others[strspn(others, " \t\n")] == '\0')
         return NULL;
     return "with pip and PIP_EXTRA_INDEX_URL, a public package can replace a private one of the "
-           "same name: install uv";
+           "same name; run `pip install uv`, or name uv with --uv";
 }
 
 static void add_bind(struct env_settings *self, const char *path, size_t len)

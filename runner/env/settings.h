@@ -38,7 +38,7 @@ void env_settings_fini(struct env_settings *self);
 const char *env_settings_get(const struct env_settings *self, const char *name);
 
 /* For settings that were read for pip, which takes the highest version of all indexes. Returns a
- * static warning if there are several indexes, or else NULL. */
+ * static reason not to start if there are several indexes, or else NULL. */
 const char *env_settings_explain_pip_risk(const struct env_settings *self);
 
 /* Adds the operator's certificates to `authorities`. `add` reads them, as authorities_add(). */

@@ -6,7 +6,9 @@ The script runs the installer's resolver, drops or unpins a line that the error 
 resolves. If an error names no line, it bisects the list. Only the installer decides whether lines are compatible.
 
 The folder IN has requirements.txt, constraints.txt, those of their lines that must stay in fixed.txt, and the output of
-the failed build in failed.txt. COMMAND resolves lists of the first two names in TEMP. The result is printed as JSON,
+the failed build in failed.txt. declared.txt has the project's own lists, as describe_repairs.py writes them; if it is
+empty, all lines are of one such list.
+COMMAND resolves lists of the first two names in TEMP. The result is printed as JSON,
 for build_sift.c:
 
     {"requirements": text, "constraints": text,
@@ -14,7 +16,8 @@ for build_sift.c:
      "no_build": [name],     packages that have no wheel and failed to build
      "from_index": bool,     whether the index lacks a package or a version that is in "left_out"
      "left_out": [text],     a note for each requirement that was dropped or unpinned
-     "older": [text]}        a note for each failed build that the resolver has avoided with older versions
+     "older": [text],        a note for each failed build that the resolver has avoided with older versions
+     "repair": int, "repair_note": text}    the gravest change to a declared list (proto/base/repair.h), and its note
 
 The output of failed runs goes to standard error, so that the node can recognise an unreachable index, which is no
 reason to drop anything. The exit code is 1 if nothing can be installed at all, or as soon as COMMAND itself, and not a
@@ -50,6 +53,8 @@ NOT_IN_INDEX = "was not found in the package registry"
 NO_FILE = re.compile(r"was not found in the|there (is|are) no versions? of|only \S+ is available"
                      r"|only the following versions|has no wheels with|No matching distribution found")
 REASON_MAX = 300
+LEFT_OUT, INCOMPLETE, FAILED = 1, 2, 3
+CONSTRAINT = "-c "
 WHEEL = "; another Python may have a wheel (--python)"
 # The output of a failed build script, as uv and pip quote it (transcript.h). failed.txt may have a gap.
 BLOCK = r"(?P<block>(?:(?P=indent)%s.*\n| *\n|\[\.\.\. \d+ bytes left out \.\.\.\]\n.*\n)*)"
@@ -274,6 +279,18 @@ class Installer:
         return self.errors[lists]
 
 
+def read_declared(text: str, lines: List[Line]) -> List[List[Line]]:
+    """Returns the lists that the project declares, as far as `lines` still has them."""
+    blocks = [set(block.splitlines()) for block in text.split("\n\n")]
+    return [[line for line in lines if not text or CONSTRAINT * line.is_constraint + line.text in block]
+            for block in blocks]
+
+
+def is_refused(line: Line, declared: List[Line], installer: Installer) -> bool:
+    """Whether the installer refuses the list `declared` by itself. The package of a dropped constraint was needed."""
+    return bool(installer.resolve(declared + [Line(line.text, False)] * line.is_constraint))
+
+
 def sift(inputs: str, folder: str, command: List[str], unbuildable: Sequence[str] = ()) -> Dict[str, object]:
     rows = read(inputs, "requirements.txt").splitlines()
     error, scripts = without_scripts(without_log(expand_rows(read(inputs, "failed.txt"), rows)))
@@ -287,6 +304,7 @@ def sift(inputs: str, folder: str, command: List[str], unbuildable: Sequence[str
         installer.errors[to_lists(lines)] = error  # The failed build has already tried these lists.
         installer.scripts[error] = scripts
     must_stay = {"pytest", *read(inputs, "fixed.txt").splitlines()}
+    declared = read_declared(read(inputs, "declared.txt"), lines)
     fixed = [line for line in lines if line.text in must_stay]
     lines = [line for line in lines if line.text not in must_stay]
     search = Sift(lambda some: installer.resolve(fixed + some))
@@ -309,17 +327,30 @@ def sift(inputs: str, folder: str, command: List[str], unbuildable: Sequence[str
     from_index = any(NO_FILE.search(" ".join(search.why[line].split()))
                      for line in dropped if line.name not in no_build)
 
-    def explain(line: Line) -> str:
+    def explain_build(line: Line) -> str:
+        """Returns "" unless the line was dropped for a failed build."""
         why = search.why[line]
         reasons = {**scripts, "": "", **installer.scripts.get(why, {})}
         name = next((name for name in [line.name, *names_in(reason(why)), ""] if reasons.get(name)), None)
         if name is not None:
             return "%s cannot be built here: %s" % (name or "it or a package that it needs", reasons[name]) + WHEEL
-        return reason(why) + (" and cannot be built here" + WHEEL if line.name in no_build else "")
+        return reason(why) + " and cannot be built here" + WHEEL if line.name in no_build else ""
 
-    notes = ["%s is %s: %s" % (line.text.split(" --hash")[0], "taken in another version"
-                               if line.is_constraint or strip_version(line) in kept else "left out", explain(line))
-             for line in dropped]
+    def is_replaced(line: Line) -> bool:
+        return line.is_constraint or strip_version(line) in kept
+
+    def judge(line: Line) -> int:
+        lists = [[other for other in each if other not in unbuilt] for each in declared if line in each]
+        if lists and line in unbuilt:
+            return INCOMPLETE if is_replaced(line) else LEFT_OUT
+        return FAILED if any(is_refused(line, each, installer) for each in lists) else 0
+
+    unbuilt = set(filter(explain_build, dropped))
+    notes = ["%s is %s: %s" % (line.text.split(" --hash")[0], "taken in another version" if is_replaced(line) else
+                               "left out", explain_build(line) or reason(search.why[line])) for line in dropped]
+    repair, repair_note = 0, ""
+    for line, note in zip(dropped, notes):
+        repair, repair_note = max((repair, repair_note), (repair < FAILED and judge(line), note), key=lambda at: at[0])
     requirements, constraints = to_lists(kept)
     chosen = installer.chosen.get((requirements, constraints), "")
     older = [explain_older(name, chosen, scripts.get(name, "")) for name in failed_builds(error)
@@ -328,7 +359,7 @@ def sift(inputs: str, folder: str, command: List[str], unbuildable: Sequence[str
         older.append("after several failed builds only wheels are used, so packages may have older versions")
     return {"requirements": requirements, "constraints": constraints, "no_build": no_build, "from_index": from_index,
             "pins": "" if " --hash=" in requirements + constraints else chosen, "left_out": sorted(notes),
-            "older": older}
+            "older": older, "repair": repair, "repair_note": repair_note}
 
 
 def main() -> int:

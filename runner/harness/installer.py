@@ -27,6 +27,7 @@ import ask_backend_hooks as backends
 PLACE = ".testmesh"
 BYTES_MAX = 128 << 20
 FILES_MAX = 10000
+COMPILERS = {"CC": "/usr/bin/gcc", "CXX": "/usr/bin/g++"}  # as for packages (runner/env/build_command.c)
 LIMITS = "the limit is %d files and %d MiB" % (FILES_MAX, BYTES_MAX >> 20)
 ANSWER_MAX = 32768
 WALK_MAX = 100000
@@ -173,6 +174,7 @@ def words_of(error):
 
 
 def run_backend(root, backend, paths, wheels, declared):
+    os.environ.update((name, path) for name, path in COMPILERS.items() if os.path.exists(path))
     backends.name_version(root, **(declared or {}))
     hooks = backends.load_hooks(root, backend, paths)
     is_plain = not hasattr(hooks, "build_editable") or bool(declared) and backend in REBUILDS_ON_IMPORT

@@ -274,6 +274,7 @@ void verdict_join(struct verdict *self, struct verdict *together, struct job_end
 struct verdict_result {
     enum outcome outcome;
     enum blame blame;
+    bool skips_itself;      /* as in struct doc_rec */
     bool may_be_node_fault; /* it was lost, or failed before any collector or test could */
     char message[VERDICT_MESSAGE]; /* one line for people; empty where there is nothing to say */
     char notes[VERDICT_MESSAGE];   /* of a format, on the project: as many lines as fit */

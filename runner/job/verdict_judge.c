@@ -404,6 +404,7 @@ static void conclude_problems(struct verdict *self, struct case_writer *writer,
         };
         verdict_case_count(test.worst, &out->counts);
         write_case(writer, &test);
+        out->skips_itself |= !problem->failed;
     }
 }
 

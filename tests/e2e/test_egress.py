@@ -83,7 +83,7 @@ def node(request, index, tmp_path_factory):
     else:
         options = ["--uv", "/nonexistent/uv"]
     with Node(tmp_path_factory.mktemp("node"), *options, is_warm=True,
-              env={"PIP_EXTRA_INDEX_URL": index.url, "PIP_FIND_LINKS": None}) as running:
+              env=index.variables(request.param)) as running:
         assert f"installer  {request.param} " in running.tail()
         yield running
         assert running.is_alive(), running.tail()
@@ -145,7 +145,7 @@ def test_an_index_whose_files_lie_elsewhere(index, tmp_path, installer):
     with packages.Index("127.0.0.3") as files:
         index.add("xegresselsewhere", link=f"http://{files.host}")
         files.files.update(index.files)
-        env = {"PIP_EXTRA_INDEX_URL": index.url, "PIP_FIND_LINKS": None}
+        env = index.variables(installer)
         with Node(tmp_path / "a", *options, env=env, is_warm=True) as node:
             project = failed_by_cluster(node, "xegresselsewhere", "egress-host")
             assert not project or files.host in project["message"], project

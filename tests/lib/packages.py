@@ -183,12 +183,19 @@ class Index:
         link = f'<a href="/files/{file}" data-core-metadata="true"{uploaded}>{file}</a>\n'.encode()
         self.files[f"/simple/{name}/"] = self.files.get(f"/simple/{name}/", b"") + link
 
+    def variables(self, installer):
+        """Offers the source packages beside the usual index. With pip, a node refuses an extra index."""
+        return {"PIP_EXTRA_INDEX_URL": self.url if installer == "uv" else None,
+                "PIP_FIND_LINKS": None if installer == "uv" else f"http://{self.host}/links/"}
+
     def fault(self, path):
         return next(self.faults.get(path, iter(())), None)
 
     def page(self, path):
         if path in self.files:
             return self.files[path]
+        if path == "/links/":  # for PIP_FIND_LINKS
+            return b"".join(self.page(f"/simple/{name}/") for name in list(self.links))
         name = path[len("/simple/"):-1] if path.startswith("/simple/") else None
         if name not in self.links:
             return None

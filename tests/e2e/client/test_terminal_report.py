@@ -25,8 +25,9 @@ def test_two(): assert False
 @pytest.mark.parametrize("command", ["watch", "show"])
 def test_a_missing_package(node: Node, examples: dict[str, Any], command: str) -> None:
     printed = on_a_terminal(node, command, examples["id"])
-    report, notes = " ".join(printed.split()).split("Notes:")
-    assert "(see Notes)" in report and "is left out" not in report and notes.count("is left out") == 1, printed
+    text = " ".join(printed.split())
+    assert "as declared: testmesh-there-is-no-such-package==1.0 is left out" in text, printed
+    assert text.count("is left out") == 1 and "(see Notes)" not in text, printed
     assert max(map(len, printed.splitlines())) <= COLUMNS, printed
 
 

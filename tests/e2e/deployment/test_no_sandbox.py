@@ -98,7 +98,7 @@ def kinds(result: dict[str, Any]) -> list[str]:
 def test_tests_and_installers_have_all_restrictions(folder: Path, installer: str) -> None:
     if installer == "uv":
         shutil.copy(shutil.which("uv") or pytest.skip("uv is not installed"), folder)
-    with Index() as index, start(folder, "--uv", str(folder / "uv"), env={"PIP_EXTRA_INDEX_URL": index.url}) as node:
+    with Index() as index, start(folder, "--uv", str(folder / "uv"), env=index.variables(installer)) as node:
         for who in ("tests", "installers"):
             assert f" {who}: separate user, seccomp filter, file rules\n" in node.tail()
         index.add("meshrights", look(node))

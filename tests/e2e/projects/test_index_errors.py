@@ -183,6 +183,8 @@ def test_a_private_authority_adds_to_those_of_the_machine(tmp_path: pathlib.Path
         env = {**INSTALLERS[installer], "SSL_CERT_FILE": str(authority.file), "PIP_EXTRA_INDEX_URL": private.url,
                "PIP_NO_INDEX": "0", "UV_INDEX": private.url,
                **dict.fromkeys(["SSL_CERT_DIR", "PIP_CERT", "REQUESTS_CA_BUNDLE", "PIP_FIND_LINKS"])}
+        if installer == "pip":  # With it, a node refuses an extra index.
+            env |= {"PIP_EXTRA_INDEX_URL": None, "PIP_FIND_LINKS": private.url + "meshprivate/"}
         with Node(tmp_path / "node", env=env) as node:
             assert "UV_INDEX: use PIP_EXTRA_INDEX_URL" in pathlib.Path(node.log).read_text()
             assert results(node, {"meshprivate": ("meshprivate==1.0", "")}) == {"meshprivate": "passed"}

@@ -102,7 +102,7 @@ def test_the_row_the_json_and_the_status_name_the_date(node: Node, server: gitse
     row = node.wait_done(id)["projects"]["kiosk"]
     assert (row["passed"], row.get("as_of")) == (1, DAY) and row["notes"][0].startswith(CHOSEN), row
     node.wait_until(lambda: "success" in api.states("o/kiosk"), "the status")
-    assert "20/20, 1 of 1 passed, with 1 caveat; " + CHOSEN in str(api.told("o/kiosk")[-1])
+    assert "20/20, 1 of 1 passed, but not set up as declared: the tests need" in str(api.told("o/kiosk")[-1])
     shown = subprocess.run([PROGRAM, "show", id, "--node", str(node.address)], capture_output=True, text=True,
                            check=False)
     assert any(line.split()[:2] == ["kiosk", "1"] and CHOSEN in line for line in shown.stdout.splitlines()), shown

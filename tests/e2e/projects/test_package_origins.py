@@ -11,7 +11,7 @@ from typing import Any, Iterator
 
 import pytest
 import zips
-from node import PROGRAM, Node, environment
+from node import PROGRAM, Node, NodeFailed, environment
 from packages import Index
 
 pytestmark = pytest.mark.ci
@@ -58,7 +58,9 @@ def run(node: Node, files: Files, **options: Any) -> Any:
 def lock(name: str, url: str, digest: str) -> Files:
     package = 'name = "six"\nversion = "1.16.0"\n'
     wheel = f'url = "{url}/six-1.16.0-py3-none-any.whl"'
-    return {"pyproject.toml": PROJECT, name: {
+    source = f'[[tool.pdm.source]]\nname = "ours"\nurl = "{url}"\n' if name == "pdm.lock" else ""
+    return {"pyproject.toml": PROJECT + source, name: {
+        "pdm.lock": f'[[package]]\n{package}files = [{{ hash = "sha256:{digest}" }}]\n',
         "uv.lock": f'version = 1\n[[package]]\n{package}source = {{ registry = "{url}" }}\n'
                    f'wheels = [{{ {wheel}, hash = "sha256:{digest}" }}]\n',
         "pylock.toml": f'[[packages]]\n{package}index = "{url}"\n'
@@ -78,8 +80,34 @@ def test_an_index_that_wants_a_password_gives_no_mark(node: Node, locked: Index)
 def test_an_index_in_uv_toml_counts(node: Node, company: Index) -> None:
     files = {**NEEDS_FORK, "pyproject.toml": PROJECT}
     assert run(node, {**files, "uv.toml": f'[[index]]\nurl = "{company.url}"\n'})["nota"] == 20
-    project = run(node, {**files, "uv.toml": f'[[index]]\nurl = "{FORBIDDEN}"\n'}, strict=True)
-    assert project["failed"] == 1 and f"replaces {FORBIDDEN}" in str(project["notes"])
+
+
+@pytest.mark.parametrize("files", [
+    {"pyproject.toml": PROJECT, "uv.toml": f'[[index]]\nurl = "{FORBIDDEN}"\n'},
+    {"pyproject.toml": PROJECT + f'[[tool.pdm.source]]\nname = "ours"\nurl = "{FORBIDDEN}"\n'},
+    {"Pipfile": f'[[source]]\nname = "ours"\nurl = "{FORBIDDEN}"\n[packages]\nsix = "*"\n'},
+    {"requirement.txt": f"--extra-index-url {FORBIDDEN}\nsix\n"},
+    {"pyproject.toml": PROJECT.replace('"six"', '"six", "python-dateutil"') + '[tool.uv.sources]\nsix = {index = "ours"}\n',
+     "uv.toml": f'[[index]]\nname = "ours"\nurl = "{FORBIDDEN}"\nexplicit = true\n'},
+], ids=["uv", "pdm", "pipenv", "misnamed", "indirect"])
+def test_no_public_package_stands_in_for_a_private_one(node: Node, files: Files) -> None:
+    project = run(node, {"test_it.py": "import six\ndef test_it(): pass\n", **files})
+    assert (project["nota"], project["passed"]) == (None, 0) and FORBIDDEN in project["message"], project["text"]
+
+
+@pytest.mark.parametrize("settings, files", [
+    ('[[tool.uv.index]]\nname = "test"\nurl = "https://test.pypi.org/simple/"\n'
+     'publish-url = "https://test.pypi.org/legacy/"\n', {}),
+    (f'[[tool.uv.index]]\nname = "ours"\nurl = "{FORBIDDEN}"\npublish-url = "{FORBIDDEN}"\nexplicit = true\n', {}),
+    (f'[[tool.uv.index]]\nurl = "{TORCH}"\n', {}),
+    ('[[tool.uv.index]]\nurl = "https://mirrors.aliyun.com/pypi/simple/"\n', {}),
+    (f'[[tool.poetry.source]]\nname = "ours"\nurl = "{FORBIDDEN}"\npriority = "supplemental"\n', {}),
+    (f'[[tool.poetry.source]]\nname = "ours"\nurl = "{FORBIDDEN}"\n',
+     {"poetry.lock": '[[package]]\nname = "six"\nversion = "1.16.0"\n'}),
+], ids=["testpypi", "publishing", "pytorch", "mirror", "supplemental", "unused"])
+def test_an_index_that_gives_no_private_package_costs_nothing(node: Node, settings: str, files: Files) -> None:
+    project = run(node, {"test_it.py": "import six\ndef test_it(): pass\n", "pyproject.toml": PROJECT + settings, **files})
+    assert project["verdict"] == "passed", project["text"]
 
 
 def test_every_url_of_the_operator_counts(company: Index, tmp_path: Path) -> None:
@@ -87,16 +115,14 @@ def test_every_url_of_the_operator_counts(company: Index, tmp_path: Path) -> Non
         assert run(node, {**NEEDS_FORK, "requirements.txt": f"--extra-index-url {company.url}\nsix\n"})["nota"] == 20
 
 
-@pytest.mark.parametrize("name", ["uv.lock", "pylock.toml", "poetry.lock", "Pipfile.lock"])
+@pytest.mark.parametrize("name", ["uv.lock", "pylock.toml", "poetry.lock", "pdm.lock", "Pipfile.lock"])
 def test_a_lock_binds_its_packages_to_their_index(node: Node, company: Index, name: str) -> None:
     fork = hashlib.sha256(company.files["/files/six-1.16.0-py3-none-any.whl"]).hexdigest()
     assert run(node, {**NEEDS_FORK, **lock(name, company.url, fork)}, strict=True)["nota"] == 20
-    assert run(node, {**NEEDS_PUBLIC, **lock(name, FORBIDDEN, SIX)}, strict=True)["nota"] == 20
-    files = {**NEEDS_PUBLIC, **lock(name, FORBIDDEN, fork)}
-    replaced = run(node, files)
-    assert replaced["nota"] == 20 and f"replaces {FORBIDDEN} for six" in str(replaced["notes"])
-    refused = run(node, files, strict=True)
-    assert refused["nota"] is None and "Hash mismatch" in refused["message"]
+    for is_strict in False, True:
+        assert run(node, {**NEEDS_PUBLIC, **lock(name, FORBIDDEN, SIX)}, strict=is_strict)["verdict"] == "passed"
+        refused = run(node, {**NEEDS_PUBLIC, **lock(name, FORBIDDEN, fork)}, strict=is_strict)
+        assert refused["nota"] is None and "Hash mismatch" in refused["message"]
 
 
 @pytest.mark.parametrize("lines", [
@@ -130,15 +156,17 @@ def test_a_passed_test_or_an_instructor_keeps_the_mark(node: Node) -> None:
 
 
 @pytest.mark.parametrize("has_uv, has_index", [(False, True), (False, False), (True, True)])
-def test_with_pip_the_risk_of_an_extra_index_is_named(company: Index, tmp_path: Path, has_uv: bool,
-                                                      has_index: bool) -> None:
+def test_with_pip_a_node_refuses_an_extra_index(company: Index, tmp_path: Path, has_uv: bool,
+                                                has_index: bool) -> None:
     options = [] if has_uv else ["--uv", "/nonexistent/uv"]
     variables = {"PIP_INDEX_URL": company.url, "PIP_EXTRA_INDEX_URL": company.url if has_index else " "}
-    with Node(tmp_path, *options, env=variables) as node:
-        doctor = subprocess.run([PROGRAM, "doctor", "--node", node.address, *options], capture_output=True, text=True,
-                                env={**environment(), **variables}, check=False).stdout
-        for text in Path(node.log).read_text(), doctor:
-            assert ("can replace a private one" in " ".join(text.split())) == (has_index and not has_uv), text
+    is_refused = has_index and not has_uv
+    node = Node(tmp_path, *options, env=variables, start=False)
+    with pytest.raises(NodeFailed, match="pip install uv") if is_refused else node:
+        node.start()
+    doctor = subprocess.run([PROGRAM, "doctor", "--node", company.host, *options], capture_output=True, text=True,
+                            env={**environment(), **variables}, check=False).stdout
+    assert ("can replace a private one" in " ".join(doctor.split())) == is_refused, doctor
 
 
 def test_doctor_tries_the_indexes_and_lists_ignored_settings(company: Index, locked: Index, tmp_path: Path) -> None:

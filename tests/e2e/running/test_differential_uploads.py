@@ -167,19 +167,19 @@ def test_an_upload_is_judged_as_promised(nodes: dict[int, Node], xdist: Caller, 
         assert upload.selects(test["module"])
         assert ".py" not in test["test"] or test["test"].partition("::")[0] == test["module"]
     assert sent.returncode != 0 or "import file mismatch" not in plain.stdout
-    assert sent.returncode != 5 or not found and "passed" not in expected.values()
+    assert sent.returncode != 5 or set(found.values()) <= {"skipped"} and "passed" not in expected.values()
 
     is_complete = has_reached_the_end(plain)
-    is_green = is_complete and (plain.returncode == 0 or plain.returncode == 5 and bool(expected))
+    is_green = is_complete and plain.returncode == 0
     is_predictable = upload.is_one_process or upload.is_independent
-    if upload.is_strict and (is_as_pytest or upload.is_independent or upload.is_one_process and is_complete):
+    if upload.is_strict and (is_as_pytest or upload.is_independent) or is_predictable and is_complete:
         assert (sent.returncode == 0) == is_green
     if sent.returncode == 0:
         assert "failed" not in found.values() and {test for test in expected if "::" in test} <= set(found)
         assert is_green or "failed" in expected.values() or not upload.is_strict
     if is_predictable and is_complete:
         assert found == expected
-        assert sent.returncode == 0 or not is_green
+        assert (sent.returncode == 5) == (plain.returncode == 5)
         if not upload.is_one_process:
             divided, by_workers = run_pytest(folder, *XDIST, *TO_THE_END, *upload.paths, run=xdist.run)
             assert found == by_workers or not has_reached_the_end(divided), divided.stdout

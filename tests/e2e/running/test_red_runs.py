@@ -183,20 +183,18 @@ PROJECT = "[project]\nname = 'shop'\nversion = '1'\n"
 
 @pytest.mark.parametrize("files, options, codes", [
     ({}, {}, []),
-    ({"requirements.txt": "six==99.0\n"}, {}, ["changed-requirement"]),
     ({"requirements.txt": "six==1.16.0\n"}, {"with": ["Six==1.15.0"]}, []),
     ({"requirements.txt": "./absent.whl\n"}, {}, ["changed-requirement"]),
     ({"requirements.txt": "pytest==5.0\n"}, {}, ["changed-requirement"]),
-    ({"pyproject.toml": PROJECT + "requires-python = '>=3.99'\n"}, {}, ["other-python"]),
     ({"pyproject.toml": PROJECT + "[build-system]\nrequires = []\nbuild-backend = 'absent'\n"}, {}, ["failed-build"])])
-def test_caveats_of_a_preparation(front: Node, files: dict[str, str], options: dict[str, Any],
-                                  codes: list[str]) -> None:
+def test_harmless_caveats_are_notes(front: Node, files: dict[str, str], options: dict[str, Any],
+                                    codes: list[str]) -> None:
     document = front.wait_done(submit(front, "shop", {"test_a.py": PASSES, **files}, **options))
     check(described(), {"$ref": "Evaluation"}, document)
     assert document["verdict"] == "passed" and document["caveats"] == document["projects"]["shop"]["caveats"]
     assert [each["code"] for each in document["caveats"]] == codes
     assert front.get_json("/evaluation")["items"][0]["caveat_count"] == len(codes)
-    assert ("passed, with 1 caveat" in " ".join(on_a_terminal(front, "ls", "--limit", "1").split())) == bool(codes)
+    assert "caveat" not in on_a_terminal(front, "ls", "--limit", "1")
     shown = in_a_pipe(front, "show", document["id"])
     assert shown.returncode == 0 and all(shown.stdout.count(each["why"][:40]) == 1 for each in document["caveats"])
 
@@ -226,7 +224,7 @@ def test_a_pass_in_a_repeat_is_in_all_reports(tmp_path: pathlib.Path) -> None:
         finally:
             gate.open(runner)
         assert watcher.finish() == 0
-        assert "not failed   test_b.py::test_b passed" in watcher.printed and "passed, with 1 caveat" in watcher.printed
+        assert "not failed   test_b.py::test_b passed" in watcher.printed and "tests ran again because" in watcher.printed
         assert [each["code"] for each in runner.wait_done(id)["caveats"]] == ["passed-in-repeat"]
         assert front.get(f"/evaluation/{id}/junit.xml").body.decode().count(IN_JUNIT) == 1
         (bars,) = front.get_json(f"/evaluation/{id}/timeline")["nodes"].values()

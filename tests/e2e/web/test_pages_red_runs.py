@@ -29,13 +29,20 @@ def test_a_failure_appears_at_once_and_is_taken_back(chromium: Browser, tmp_path
         assert sum(widths) <= 50
         check_accessible(page, ("light", "dark"))
         gate.open(runner)
-        page.get_by_text("passed, with 1 caveat").wait_for()
+        page.get_by_text("tests ran again because").wait_for()
         page.get_by_text("failed at first").wait_for()
         page.locator(".timeline path.repeat").wait_for()
         assert page.inner_text(".early") == "test_b.py::test_b failed at first, but not in the run that counts."
-        assert "test_b.py had a failure" in page.inner_text(".caveat")
-        chromium.open(f"http://{front.address}/").get_by_text("passed, with 1 caveat").wait_for()
         chromium.check_quiet()
+
+
+def test_a_repair_is_named_beside_the_verdict(chromium: Browser, nodes: tuple[Node, Node]) -> None:
+    files = {"test_a.py": "def test_a(): pass\n", "requirements.txt": "no requirement\n"}
+    id = nodes[0].wait_done(submit(nodes[0], "shop", files))["id"]
+    page = chromium.open(f"http://{nodes[0].address}/run/{id}/shop")
+    page.locator(".caveat", has_text="could not be set up as declared: requirements.txt line 1").wait_for()
+    assert page.get_by_text("requirements.txt line 1").count() == 1
+    chromium.check_quiet()
 
 
 def test_a_card_has_the_log_and_remarks_follow_it(chromium: Browser, nodes: tuple[Node, Node]) -> None:

@@ -21,6 +21,7 @@ class Result(NamedTuple):
     versions: dict[str, int]  # as the tests have seen them
     notes: str = ""
     ignored: tuple[str, ...] = ()  # the pins that the note "ignored-pins" quotes
+    is_repaired: bool | None = None  # None with an instructor's tests
 
 
 class Moment(NamedTuple):
@@ -52,6 +53,13 @@ def has_right_note(project: Project, result: Result, base: Releases) -> bool:
     violated = {str(pin) for pin in own_pins(project, base) if pin.name in seen and not pin.allows(seen[pin.name])}
     unmet = {str(line) for line in project.lines if line != Line(line.name, "==", seen.get(line.name, 0))}
     return violated <= set(result.ignored) <= unmet
+
+
+def may_be_refused(project: Project, moments: list[Moment]) -> set[bool]:
+    """Returns whether pip refuses the project's list, for each of the moments. A failed build allows either verdict."""
+    if any(may_fail_to_build(each.index, project.lines) for each in moments):
+        return {False, True}
+    return {not resolve(each.index, project.lines) for each in moments}
 
 
 class Judge:
@@ -170,6 +178,8 @@ class Judge:
             return "wrong mark"
         if not any(has_right_note(project, result, base) for base in fitting):
             return "wrong note on pins"
+        if result.is_repaired is not None and not unfit and result.is_repaired not in may_be_refused(project, moments):
+            return "wrong verdict"
         if unfit and self.is_alone and not re.search(f"{unfit.name}|left out|another version", result.notes):
             fit = copy.copy(self)
             fit.unfit = None

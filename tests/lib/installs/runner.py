@@ -59,7 +59,9 @@ def read_results(node: Node, id: str) -> dict[str, Result]:
         others = [note for note in row.get("notes", ()) if note not in ignored and ADDED not in note]
         notes = [row.get("message"), others, row.get("caveats"), document.get("warnings")]
         results[name] = Result(row["nota"], dict(sorted(versions.items())), " ".join(map(str, filter(None, notes))),
-                               tuple(re.findall(r"\w+[<>=]+[\d.]+", " ".join(ignored))))
+                               tuple(re.findall(r"\w+[<>=]+[\d.]+", " ".join(ignored))),
+                               "repair" in row if "verdict" in row else None)
+        assert "repair" not in row or row["verdict"] != "passed"
     return results
 
 
