@@ -53,7 +53,7 @@ enum cli_exit {
     CLI_NO_TESTS = 5,
     CLI_SETUP = 7, /* a project could not be set up as it declares */
     CLI_NO_NODE = 8,
-    CLI_TIME = 9, /* --timeout is over; what there was has been shown */
+    CLI_TIME = 9, /* not finished: --timeout has expired, or `show` came before the end */
     CLI_INTERRUPTED = 130,
 };
 

@@ -58,7 +58,7 @@ static const struct opt_table table = {
                 "week-3 --project ana\n"
                 "week-3 --recipe --project ana\n",
     .about = "Shows the current marks of an evaluation, or of the latest. Exit codes are those of "
-             "`run`, but an unfinished evaluation gives 0: use `watch` to wait for its result.",
+             "`run`. An unfinished evaluation gives 9: use `watch` to wait for its result.",
     .rows = rows,
     .row_count = countof(rows),
 };
@@ -190,6 +190,18 @@ static int check_options(const struct show_options *self, struct err *err)
     return 0;
 }
 
+/* Returns `code`, unless the evaluation has not ended. The class of an assignment has no end. */
+static int choose_exit_code(const struct result *result, int code)
+{
+    if (result->final || strcmp(json_in_str(result->json, "assignment", ""), result->id) == 0)
+        return code;
+    (void)fflush(stdout);
+    fprintf(stderr,
+            "testmesh: the evaluation has not ended; `testmesh watch %s` waits for its result\n",
+            result->id);
+    return CLI_TIME;
+}
+
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)
 {
     (void)parts;
@@ -212,11 +224,13 @@ static int run(const void *options, const struct opt_list *operands, const struc
     if (self->project != NULL && project == NULL)
         return verb_fail(&err);
     if (self->recipe)
-        return show_recipe(http, &result, project, &err) == 0 ? CLI_PASSED : verb_fail(&err);
+        return show_recipe(http, &result, project, &err) ? verb_fail(&err)
+                                                         : choose_exit_code(&result, CLI_PASSED);
     if (self->shared.json || self->shared.csv || project != NULL)
         verb_warn(result.json);
     if (project != NULL)
-        return show_points(http, &result, project, &err) == 0 ? CLI_PASSED : verb_fail(&err);
+        return show_points(http, &result, project, &err) ? verb_fail(&err)
+                                                         : choose_exit_code(&result, CLI_PASSED);
     if (self->shared.json) {
         buf_putc(&answer.body, '\n');
         verb_print(&answer.body);
@@ -229,13 +243,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     } else {
         show(http, &result, self);
     }
-    if (result.final)
-        return result_exit_code(&result, -1);
-    fflush(stdout);
-    if (strcmp(json_in_str(result.json, "assignment", ""), id) != 0) /* its class has no end */
-        fprintf(stderr, "testmesh: the evaluation has not ended, so the exit code is 0; "
-                        "`testmesh watch %s` waits for its result\n", id);
-    return CLI_PASSED;
+    return choose_exit_code(&result, result.final ? result_exit_code(&result, -1) : CLI_PASSED);
 }
 
 const struct cli_verb show_verb = {.name = "show",

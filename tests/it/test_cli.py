@@ -220,6 +220,17 @@ def test_exit_codes(answer, code):
         assert client("watch", "42", node=node).returncode == code
 
 
+@pytest.mark.parametrize("words", [[], ["--json"], ["--csv"], ["--recipe"]], ids=str)
+@pytest.mark.parametrize("more, code", [({}, 9), ({"assignment": "7"}, 9), ({"assignment": "42"}, 0)],
+                         ids=["evaluation", "attempt", "assignment"])
+def test_show_before_the_end(words: list[str], more: dict[str, str], code: int) -> None:
+    files = {"/evaluation/42/results.csv": (200, b"project,mark\n"), "/evaluation/42/recipes/calc": (200, b"[env]\n")}
+    with FakeNode([{**document(GOOD, status="running"), **more}], answers=files) as node:
+        done = client("show", "42", *words, node=node)
+    assert done.returncode == code and done.stdout, done
+    assert ("testmesh watch 42" in done.stderr) == (code == 9)
+
+
 def test_fail_under_asks_for_a_share(project):
     with FakeNode([document(MIXED)]) as node:  # 6 of 7: 85.7 %
         assert client("run", "--fail-under", "85", str(project), node=node).returncode == 0

@@ -52,7 +52,7 @@ def test_a_failure_is_whole_before_its_module_ends(nodes: tuple[Node, Node], opt
         unfinished = in_a_pipe(front, "show", id)
     finally:
         gate.open(runner)
-    assert unfinished.returncode == 0 and f"testmesh watch {id}" in unfinished.stderr
+    assert unfinished.returncode == 9 and f"testmesh watch {id}" in unfinished.stderr
     assert watcher.finish() == 1 and watcher.printed.count(DIFFERENCE) == 1 and "not failed" not in watcher.printed
     assert "comparison" not in find_test(front, id, "test_dict")
 
