@@ -199,9 +199,6 @@ static int run_verb_of(const struct cli_verb *verb, int argc, char **argv,
     if (parsed.help) {
         print_verb_help(verb, argc, argv, options);
     } else {
-        if (parsed.repeated != NULL)
-            fprintf(stderr, "testmesh: warning: --%s is repeated, and only the last one counts\n",
-                    parsed.repeated);
         code = check_operands(verb, &parsed.operands);
         if (code == 0)
             code = run_with_node(verb, options, &parsed.operands, parts);

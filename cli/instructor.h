@@ -39,7 +39,7 @@
 
 #define INSTRUCTOR_PYTHON_ROW(type_)                                                               \
     {                                                                                              \
-        .flag = "python", .type = OPT_STRING, .metavar = "VERSION", .warns_of_repeat = true,       \
+        .flag = "python", .type = OPT_STRING, .metavar = "VERSION", .refuses_repeat = true,        \
         .help = "The version of Python that must run the tests, such as 3.13",                     \
         .offset = offsetof(type_, python)                                                          \
     }

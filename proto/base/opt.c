@@ -34,8 +34,10 @@ static int take_value(struct parse *self, const struct opt_row *row, const char 
     uint8_t *origin = &self->origins[row - self->table->rows];
     if (*origin != ORIGIN_NONE && *origin != self->origin)
         return 0;
-    if (*origin != ORIGIN_NONE && row->warns_of_repeat)
-        self->parsed->repeated = row->flag;
+    if (*origin != ORIGIN_NONE && row->refuses_repeat)
+        return err_set(self->err, ERR_INVALID,
+                       "--%s: may be given only once; run the command once for each value",
+                       row->flag);
     *origin = (uint8_t)self->origin;
     if (row->is_set_offset > 0)
         *(bool *)((char *)self->target + row->is_set_offset) = self->origin != ORIGIN_DEFAULT;

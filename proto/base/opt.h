@@ -70,7 +70,7 @@ struct opt_row {
                               special; with it 0 is allowed beside min..max */
     const char *help;      /* one sentence without a final stop */
     bool is_explained;     /* `help` states the values and the default itself */
-    bool warns_of_repeat;  /* users may take it for a list: see opt_parsed.repeated */
+    bool refuses_repeat;   /* a second value is an error, because users may take it for a list */
     size_t offset;         /* offsetof(the caller's struct, member) */
     size_t is_set_offset;  /* likewise of a bool that says whether a user set the value; 0: none */
 };
@@ -98,7 +98,6 @@ struct opt_input {
 struct opt_parsed {
     struct opt_list operands;
     bool help; /* -h or --help was given; nothing has been validated then */
-    const char *repeated; /* the flag of a row with `warns_of_repeat` that was set twice; or NULL */
 };
 
 void opt_parsed_fini(struct opt_parsed *self);

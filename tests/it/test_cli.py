@@ -812,13 +812,14 @@ def test_an_option_of_several_verbs_is_the_same_in_all():
                                              "join", "drain", "leave", "doctor"]}
 
 
-@pytest.mark.parametrize("words, warning", [
-    (["--python", "3.13"], []),
-    (["--python", "3.10", "--python=3.13"], ["testmesh: warning: --python is repeated, and only the last one counts"]),
-], ids=["once", "twice"])
-def test_a_repeated_python_gets_a_warning(project: pathlib.Path, words: list[str], warning: list[str]) -> None:
+@pytest.mark.parametrize("words", [["run"], ["check"], ["assignment", "new", "week", "--tests"]], ids=" ".join)
+def test_a_repeated_python_is_refused(project: pathlib.Path, words: list[str]) -> None:
     with FakeNode([document(GOOD)]) as node:
-        done = client("run", str(project), *words, node=node)
-    assert done.returncode == 0, done.stderr
-    assert [line for line in done.stderr.splitlines() if "--python" in line] == warning
+        done = client(*words, str(project), "--python", "3.10", "--python=3.13", node=node)
+    assert done.returncode == 4 and "--python: may be given only once" in done.stderr and not node.requests
+
+
+def test_one_python_is_sent(project: pathlib.Path) -> None:
+    with FakeNode([document(GOOD)]) as node:
+        assert client("run", str(project), "--python", "3.13", node=node).returncode == 0
     assert json.loads(node.parts["options"][1])["python"] == "3.13"
