@@ -37,4 +37,5 @@ def test_the_page_of_settings_has_exactly_the_known_keys(monkeypatch: pytest.Mon
 
     page, source = read("docs/reference/settings.md"), read("proto/base/settings.tbl")
     assert set(re.findall(r"^\| `(\w+)` \|", page, re.M)) == {*KEYS, *re.findall(r'\(\w+, +"(\w+)"', source)}
+    assert re.findall(r"\w+", re.findall(r"format_keys\[\] =(.*?);", read("proto/base/setting.c"), re.S)[0]) == KEYS
     assert set(re.findall(r"^\[(\w+)\]$", page, re.M)) == {"testmesh", *re.findall(r'"\[(\w+)\]"', source)}

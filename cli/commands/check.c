@@ -69,7 +69,7 @@ void check_put_options(uint64_t test_timeout_ms, int64_t scale, const char *pyth
 }
 
 /* Fetches and prints the report, and returns the exit code. The evaluation's notes follow the
- * report: they say, for example, which lines of testmesh.ini were not understood. */
+ * report: they say, for example, which lines of testmesh.ini have no effect. */
 static int print_report(struct http_client *http, const struct result *result, bool is_json)
 {
     struct err err = ERR_INIT;

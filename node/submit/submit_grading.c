@@ -1,7 +1,6 @@
 /* submit_grading: setting_resolve() chooses among the sources of a single value. Lists, such as the
  * points, get the rows of the survey (the job that detects the tests' format) and then those of
- * testmesh.ini. An invalid value refuses the submission, whereas an unknown key only adds a note.
- */
+ * testmesh.ini. An unknown section or key, or an invalid value, refuses the submission. */
 #include "node/submit/submit_grading.h"
 
 #include "node/prepare/variables.h"
@@ -204,17 +203,6 @@ static const char *take_placement(struct submit_grading *self, const struct ini_
     return placement_add(&self->placement, row->key, row->value);
 }
 
-static void note_unknown(struct submit_grading *self, const struct ini_row *row)
-{
-    owned_mem char *why =
-        row->setting == SETTING_UNKNOWN_KEY
-            ? setting_explain_unknown(row->key, buf_str(&self->keys))
-            : mem_printf("unknown section [%.100s]; known are testmesh, env, points and hidden",
-                         row->section);
-    if (why)
-        add_note(self, self->path, mem_printf("line %u: %s", row->line, why));
-}
-
 static enum setting_mode find_mode(const struct submit_grading *self)
 {
     return self->doc.module_count > 0 ? IN_CLASS : IN_PROJECT;
@@ -239,7 +227,10 @@ static int take_row(void *arg, const struct ini_row *row, struct err *err)
     struct submit_grading *self = arg;
     enum setting setting = row->setting;
     assert(setting != SETTING_MISTAKE);
-    owned_mem char *mistake = setting_explain_invalid(setting, row->text);
+    owned_mem char *mistake = ini_explain_mistake(row);
+    if (mistake && submit_grading_inherits(self, row->line))
+        return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings",
+                          GIVEN_INHERITED ": %s; send a corrected testmesh.ini", mistake);
     if (mistake)
         return err_refuse(err, ERR_UNPROCESSABLE, "bad-settings", "%.200s, line %u: %s", self->path,
                           row->line, mistake);
@@ -261,8 +252,6 @@ static int take_row(void *arg, const struct ini_row *row, struct err *err)
         free(self->python);
         self->python = mem_strndup(row->value, strcspn(row->value, "\n"));
     }
-    if (setting == SETTING_UNKNOWN_KEY || setting == SETTING_UNKNOWN_SECTION)
-        note_unknown(self, row);
     const char *why = setting == SETTING_SOLUTION  ? self->solution_problem
                       : placement_has_key(setting) ? take_placement(self, row)
                                                    : NULL;
@@ -340,8 +329,6 @@ static int take_survey(struct submit_grading *self, const json_t *survey, struct
         opt_list_add(&self->listed, text);
     for (size_t i = 0; i < DOC_LISTED_MAX && (text = text_at(survey, "uses", i)); i++)
         opt_list_add(&self->uses, text);
-    for (size_t i = 0; (text = text_at(survey, "keys", i)); i++)
-        buf_printf(&self->keys, " %s", text);
     for (size_t i = 0; (text = text_at(survey, "warnings", i)); i++)
         add_note(self, SUBMIT_TESTS_PATH, mem_strdup(text));
     take_runs(self, survey);
@@ -588,7 +575,6 @@ void submit_grading_fini(struct submit_grading *self)
     opt_list_fini(&self->listed);
     opt_list_fini(&self->uses);
     buf_fini(&self->placement);
-    buf_fini(&self->keys);
     for (size_t i = 0; i < self->doc.point_count; i++)
         free((char *)(uintptr_t)self->points[i].what);
     for (size_t i = 0; i < self->doc.hidden_count; i++)

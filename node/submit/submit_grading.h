@@ -30,13 +30,12 @@ struct submit_grading {
     struct opt_list uses;   /* as in struct doc_grading */
     struct submit_earlier earlier;
     struct buf placement;
-    struct buf keys; /* further ini keys that the formats read, each after a space */
     struct doc_points *points;
     struct doc_hidden *hidden;
     uint32_t *runs;
     size_t point_capacity;
     size_t hidden_capacity;
-    struct submit_note *notes; /* remarks for the user, such as unknown keys */
+    struct submit_note *notes; /* remarks for the user, such as repeated keys */
     size_t note_count;
     size_t note_capacity;
     const char *path;             /* the path of testmesh.ini, for messages */

@@ -28,7 +28,6 @@ struct reader {
     enum setting setting; /* of `key` */
     bool was_read[SETTING_COUNT];
     bool has_semicolon_comment;
-    unsigned section_line;
     unsigned line;     /* the current line number */
     unsigned key_line; /* the line of the pending key; 0 if there is none */
     size_t key_indent;
@@ -140,14 +139,13 @@ static int emit_row(struct reader *self)
                           .value = buf_str(&self->value),
                           .text = buf_str(&self->text),
                           .line = self->key_line,
-                          .section_line = self->section_line,
                           .setting = self->setting,
                           .is_repeated = is_key && self->was_read[self->setting],
                           .has_semicolon_comment = self->has_semicolon_comment};
     if (is_key)
         self->was_read[self->setting] = true;
     self->key_line = 0;
-    return self->fn(self->arg, &row, self->err);
+    return row.setting == SETTING_UNKNOWN_SECTION ? 0 : self->fn(self->arg, &row, self->err);
 }
 
 static int parse_section(struct reader *self, const char *text, size_t len)
@@ -157,10 +155,13 @@ static int parse_section(struct reader *self, const char *text, size_t len)
         return refuse_line(self, "a section's name ends with ]");
     if ((size_t)(end - text) > INI_NAME_MAX)
         return refuse_line(self, "the section's name has more than 1024 bytes");
-    self->section_line = self->line;
     buf_clear(&self->section);
     append_unquoted(&self->section, text + 1, (size_t)(end - text) - 1);
-    return self->wanted_section && strcasecmp(buf_str(&self->section), self->wanted_section) == 0;
+    const char *name = buf_str(&self->section);
+    if (self->wanted_section)
+        return strcasecmp(name, self->wanted_section) == 0;
+    struct ini_row row = {name, "", "", "", .line = self->line, .setting = setting_find(name, "")};
+    return row.setting == SETTING_UNKNOWN_SECTION ? self->fn(self->arg, &row, self->err) : 0;
 }
 
 /* A key ends at the first "=" or colon, or at a comment. The name of a test may contain colons and
@@ -286,6 +287,17 @@ bool ini_has_section(const char *text, const char *name)
     struct reader reader = {skip_row, .is_lenient = true, .value_max = SIZE_MAX,
                             .wanted_section = name};
     return read_lines(reader, text) != 0;
+}
+
+char *ini_explain_mistake(const struct ini_row *row)
+{
+    if (row->setting == SETTING_MISTAKE)
+        return mem_strdup(row->value);
+    if (row->setting == SETTING_UNKNOWN_SECTION)
+        return setting_explain_unknown(row->section, true);
+    if (row->setting == SETTING_UNKNOWN_KEY && !setting_is_format_key(row->key))
+        return setting_explain_unknown(row->key, false);
+    return setting_explain_invalid(row->setting, row->text);
 }
 
 void ini_put_row(struct json_out *json, const struct ini_row *row)

@@ -33,14 +33,14 @@ struct ini_row {
     const char *value;   /* continuation lines are joined by '\n'; "" for a key alone */
     const char *text;    /* the value with its quotes and empty lines, for lists of quoted items */
     unsigned line;       /* the key's line number, from 1 */
-    unsigned section_line;
     enum setting setting;
     bool is_repeated; /* an earlier line has the same key of [testmesh] */
     bool has_semicolon_comment;
 };
 
-/* Receives each key, in order. The row is valid only during the call. A nonzero result stops the
- * parser, and is returned by ini_read(). */
+/* Receives each key, in order. An unknown section is one row without a key, at the line of its
+ * name. The row is valid only during the call. A nonzero result stops the parser, and is returned
+ * by ini_read(). */
 typedef int ini_row_fn(void *arg, const struct ini_row *row, struct err *err);
 
 /* Appends a single value without its trailing comment, surrounding whitespace and quotes. */
@@ -56,6 +56,10 @@ void ini_read_all(const char *text, ini_row_fn *fn, void *arg);
 
 /* Whether the text has the section, even an empty one. Ignores letter case and mistakes. */
 bool ini_has_section(const char *text, const char *name);
+
+/* Returns an owned message if the row cannot be parsed, has an unknown section or key, or has a
+ * value that its type does not allow. Otherwise returns NULL. */
+char *ini_explain_mistake(const struct ini_row *row);
 
 /* Appends [section, key, value, line, text, mistake, is_for_project] to an open JSON array,
  * as describe_settings.py explains. The section's name and a date get their normal form. Lines that

@@ -13,6 +13,10 @@
 
 static const char source_letters[SETTING_SOURCES + 1] = "-FEPIR";
 
+/* The KEYS of runner/formats, each between spaces. A test compares the two lists. */
+static const char format_keys[] = " assignment classroom compare conceal doctest_flags doctests "
+                                  "gradescope ignore_case maximum pairs program tolerance ";
+
 static const struct row {
     const char *key;
     enum setting_type type;
@@ -81,19 +85,32 @@ bool setting_has_source(enum setting setting, enum setting_source source)
     return false;
 }
 
-char *setting_explain_unknown(const char *name, const char *extra_keys)
+bool setting_is_format_key(const char *name)
 {
-    assert(setting_find("", name) == SETTING_UNKNOWN_KEY);
+    owned_mem char *word = mem_printf(" %s ", name);
+    return !strchr(name, ' ') && strcasestr(format_keys, word);
+}
+
+char *setting_explain_unknown(const char *name, bool is_section)
+{
     owned_buf known = BUF_INIT;
     for (size_t i = 0; i < countof(rows); i++)
-        if (rows[i].type != TYPE_SECTION)
-            buf_printf(&known, "%s%s", i > 0 ? " " : "", rows[i].key);
-    buf_printf(&known, "%s ", extra_keys);
-    owned_mem char *word = mem_printf(" %s ", name);
-    if (!strchr(name, ' ') && strcasestr(buf_str(&known), word))
-        return NULL;
+        if ((rows[i].type == TYPE_SECTION) == is_section)
+            buf_printf(&known, "%.*s ", (int)strcspn(rows[i].key + is_section, "]"),
+                       rows[i].key + is_section);
+    buf_puts(&known, is_section ? "testmesh" : format_keys);
+    owned_mem char *word = mem_strdup(name);
+    for (char *at = word; *at != '\0'; at++)
+        *at = (char)tolower((unsigned char)*at);
     size_t len = 0;
-    const char *nearest = opt_nearest(name, buf_str(&known), &len);
+    const char *nearest = opt_nearest(word, buf_str(&known), &len);
+    if (is_section && nearest)
+        return mem_printf("unknown section [%.100s]; did you mean [%.*s]?", name, (int)len,
+                          nearest);
+    if (is_section)
+        return mem_printf("unknown section [%.100s]; the sections are [testmesh] and [env], and "
+                          "for instructors [points] and [hidden]",
+                          name);
     if (!nearest)
         return mem_printf("unknown key \"%.100s\"", name);
     return mem_printf("unknown key \"%.100s\"; did you mean \"%.*s\"?", name, (int)len, nearest);

@@ -6,7 +6,7 @@
  *
  * describe.py chooses the testmesh.ini that applies, and settles the keys that it needs while it
  * describes a project: the packages, `python`, `tox`, `as_of` and `services`. The adapters for
- * other graders (runner/formats) declare further keys themselves, which are unknown to this table.
+ * other graders (runner/formats) read further keys, of which only the names are known here.
  */
 #ifndef BASE_SETTING_H
 #define BASE_SETTING_H
@@ -89,10 +89,12 @@ enum setting_type setting_type(enum setting setting);
 /* Whether the source has an effect in any mode. False for a line that is no setting. */
 bool setting_has_source(enum setting setting, enum setting_source source);
 
-/* Returns an owned message about an unknown key of [testmesh], which suggests the nearest known
- * key. `extra_keys` has further known keys, each after a space; if `name` is one of them, returns
- * NULL. */
-char *setting_explain_unknown(const char *name, const char *extra_keys);
+/* Whether a SETTING_UNKNOWN_KEY is read by the adapter for another grader, and is thus valid. */
+bool setting_is_format_key(const char *name);
+
+/* Returns an owned message about an unknown section, or an unknown key of [testmesh]. It suggests
+ * the nearest valid name. */
+char *setting_explain_unknown(const char *name, bool is_section);
 
 /* Returns an owned message if a variable of [env] is spelled exactly like a key of [testmesh], as
  * when the line was appended to the file. Otherwise returns NULL. */

@@ -46,7 +46,7 @@ class Settings(NamedTuple):
 
 def load_files(root: str, path: str) -> List[Dict[str, Any]]:
     """Loads the upload's parsed testmesh.ini files from the JSON file `path`, which is absolute, relative to `root`, or
-    "" for none. Each has "path", "rows", "notes", and "is_given" to mark an instructor's file."""
+    "" for none. runner/intake/given/ini_files.h has their form."""
     if not path:
         return []
     with open(os.path.join(root, path), "rb") as file:
@@ -139,7 +139,7 @@ def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, Row],
     An instructor has seen the parser's notes at the upload, so they are not repeated. Such a file has invalid values
     only if an earlier release has stored it.
     """
-    notes = [] if file["is_given"] else list(file["notes"])
+    notes = [] if file["is_given"] else file["mistakes"] + file["notes"]
     valid: Dict[str, Dict[str, Row]] = {"testmesh": {}, "env": {}}
     for section, rows in valid.items():
         for key, row in read_section(file["rows"], section).items():

@@ -13,8 +13,9 @@ A format is a module of this package. Its functions are all optional:
     plugin(job) -> object | None                 In each job: a pytest plugin.
     cases(job, module) -> Iterable[Case]         The tests of a module that is not ordinary, when pytest collects it.
 
-KEYS, a tuple, names its keys in testmesh.ini. Both surveys run without pytest, with the standard library and PyYAML:
-import pytest and the format's own library inside of the other functions. Modules that begin with "_" are helpers.
+KEYS, a tuple, names its keys in testmesh.ini; add them to `format_keys` in proto/base/setting.c too. Both surveys run
+without pytest, with the standard library and PyYAML: import pytest and the format's own library inside of the other
+functions. Modules that begin with "_" are helpers.
 
 Answers are concealed at the upload. `Found.removed` never reaches a project's tree. `Module.data` and `Module.files`
 are stored in the folder VAULT, from which a job reads those of its own modules before it deletes the folder.

@@ -309,7 +309,7 @@ def survey(root: str, question: Mapping[str, Any], out: int) -> dict[str, Any]:
         return report_error(tree, error)
     warnings += ["%s, line %d: %s has no effect on these tests" % (tree.settings_path, tree.lines[key], key)
                  for key in KEYS if key in tree.options and key not in used]
-    return dict(report, keys=KEYS, warnings=warnings)
+    return dict(report, warnings=warnings)
 
 
 def name_formats(root: str, question: Mapping[str, Any]) -> dict[str, Any]:

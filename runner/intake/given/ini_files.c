@@ -16,7 +16,7 @@
 
 struct writer {
     struct json_out *json;
-    struct opt_list notes;
+    struct opt_list notes, mistakes;
     struct buf for_class; /* the keys and sections that only instructors have, each after ", " */
     bool has_timeout;
 };
@@ -24,13 +24,6 @@ struct writer {
 /* Returns the note on a row, owned, or NULL. It never has the value, which may be a secret. */
 static char *explain_row(const struct ini_row *row)
 {
-    if (row->setting == SETTING_MISTAKE)
-        return mem_strdup(row->value);
-    if (row->setting == SETTING_UNKNOWN_SECTION)
-        return mem_printf("unknown section [%.100s]; the sections are [testmesh] and [env]",
-                          row->section);
-    if (row->setting == SETTING_UNKNOWN_KEY)
-        return setting_explain_unknown(row->key, "");
     if (row->is_repeated && setting_has_source(row->setting, FROM_PROJECT))
         return mem_printf("%s " INI_REPEATED, setting_key(row->setting));
     if (row->setting != SETTING_ENV && setting_type(row->setting) != TYPE_PACKAGES)
@@ -48,9 +41,10 @@ static char *explain_row(const struct ini_row *row)
 
 static void gather_class_key(struct writer *self, const struct ini_row *row)
 {
-    if (row->setting >= SETTING_COUNT || setting_has_source(row->setting, FROM_PROJECT))
+    if (setting_has_source(row->setting, FROM_PROJECT))
         return;
-    owned_mem char *item = mem_printf(", %s", setting_key(row->setting));
+    owned_mem char *item =
+        mem_printf(", %s", row->setting < SETTING_COUNT ? setting_key(row->setting) : row->key);
     if (!strstr(buf_str(&self->for_class), item))
         buf_puts(&self->for_class, item);
     self->has_timeout |= row->setting == SETTING_TEST_TIMEOUT;
@@ -66,22 +60,32 @@ static void note_class_keys(struct writer *self)
     opt_list_add(&self->notes, note);
 }
 
+static void add_remark(struct opt_list *list, const struct ini_row *row, const char *why)
+{
+    owned_mem char *text = mem_printf("line %u: %s", row->line, why);
+    if (list->count < INI_FILES_NOTES_MAX)
+        opt_list_add(list, text);
+}
+
 static int put_row(void *arg, const struct ini_row *row, struct err *err)
 {
     struct writer *self = arg;
     (void)err;
     ini_put_row(self->json, row);
-    gather_class_key(self, row);
-    owned_mem char *why = self->notes.count < INI_FILES_NOTES_MAX ? explain_row(row) : NULL;
-    if (why) {
-        unsigned line = row->setting == SETTING_UNKNOWN_SECTION ? row->section_line : row->line;
-        owned_mem char *note = mem_printf("line %u: %s", line, why);
-        opt_list_add(&self->notes, note);
+    /* The script reports invalid values, because only the last row of a key counts. */
+    owned_mem char *mistake = row->setting >= SETTING_COUNT ? ini_explain_mistake(row) : NULL;
+    if (mistake) {
+        add_remark(&self->mistakes, row, mistake);
+        return 0;
     }
+    gather_class_key(self, row);
+    owned_mem char *why = explain_row(row);
+    if (why)
+        add_remark(&self->notes, row, why);
     return 0;
 }
 
-/* `unread` is the note for a file whose text is not available, or NULL. */
+/* `unread` is the mistake of a file whose text is not available, or NULL. */
 static void put_file(struct json_out *json, const char *path, bool is_given, const char *text,
                      const char *unread)
 {
@@ -94,14 +98,19 @@ static void put_file(struct json_out *json, const char *path, bool is_given, con
     ini_read_all(text, put_row, &self);
     note_class_keys(&self);
     json_out_close_array(json);
-    json_out_key_array(json, "notes");
+    json_out_key_array(json, "mistakes");
     if (unread)
         json_out_str(json, unread);
+    for (size_t i = 0; i < self.mistakes.count; i++)
+        json_out_str(json, self.mistakes.items[i]);
+    json_out_close_array(json);
+    json_out_key_array(json, "notes");
     for (size_t i = 0; i < self.notes.count; i++)
         json_out_str(json, self.notes.items[i]);
     json_out_close_array(json);
     json_out_close_object(json);
     opt_list_fini(&self.notes);
+    opt_list_fini(&self.mistakes);
     buf_fini(&self.for_class);
 }
 

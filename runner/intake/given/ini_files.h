@@ -5,9 +5,11 @@
  * parses every such file. The result is a JSON list, in which a later file replaces an earlier one
  * with the same path:
  *
- *     [{"path": str, "is_given": bool, "rows": [see ini_put_row()], "notes": [str]}]
+ *     [{"path": str, "is_given": bool, "rows": [see ini_put_row()], "mistakes": [str],
+ *       "notes": [str]}]
  *
- * `is_given` marks the instructor's files. A mistake in a file is a note, never an error. */
+ * `is_given` marks the instructor's files. "mistakes" has the lines that are no setting; an invalid
+ * value is marked in its row. Neither is an error here. */
 #ifndef INTAKE_INI_FILES_H
 #define INTAKE_INI_FILES_H
 
@@ -15,7 +17,7 @@
 #include "proto/base/opt.h"
 
 /* Part of the cache key of a tree. Change it with the grammar, the keys or the form of the list. */
-#define INI_FILES_FORMAT "settings-6"
+#define INI_FILES_FORMAT "settings-7"
 
 #define INI_FILES_NAME ".testmesh-settings.json"
 /* The argument that points describe.py to INI_FILES_NAME at the top of the tree. */

@@ -7,8 +7,10 @@ import re
 import subprocess
 from typing import Any
 
+import plugin_runs
 import pytest
 import zips
+from course import STAFF, token_options
 from node import PROGRAM, Node, environment, form
 
 # Nothing is downloaded, unless the first line is lost (then requirements.txt applies) or its marker is.
@@ -31,6 +33,7 @@ def test_env():
     assert not os.path.exists(".testmesh-settings.json")
 """
 PROJECT = {"shop.py": "", "requirements.txt": "--no-index\n"}
+PASSES = "import shop\ndef test_import(): pass\n"
 TESTS = {"test_shop.py": TEST, "testmesh.ini": SETTINGS}
 
 
@@ -59,6 +62,10 @@ def send(node: Node, options: Any = None, **fields: dict[str, str]) -> Any:
     return json.loads(node.request("POST", "/evaluation?wait=60", body, {"Content-Type": kind}).body)
 
 
+def read_verdict(node: Node, document: Any) -> str:
+    return next(item["verdict"] for item in node.get_json("/evaluation")["items"] if item["id"] == document["id"])
+
+
 def test_in_a_project(node: Node) -> None:
     [project] = send(node, file={**PROJECT, **TESTS})["projects"].values()
     assert project["nota"] == 20, project
@@ -68,11 +75,10 @@ def test_in_a_project(node: Node) -> None:
 
 
 def test_beside_the_tests(node: Node) -> None:
-    settings = f"colour = red\n{SETTINGS}[env]\ndist = no\n"
+    settings = f"Conceal: no\n{SETTINGS}[env]\ndist = no\n"
     document = send(node, file=PROJECT, tests={**TESTS, "testmesh.ini": settings})
     [project] = document["projects"].values()
     assert project["nota"] == 20 and not project.get("notes"), project
-    assert "line 1: unknown key" in json.dumps(document)
     assert "line 10: dist is in [env]" in json.dumps(document)
 
 
@@ -82,6 +88,42 @@ def test_an_instructors_invalid_value_is_refused_with_its_line(node: Node, line:
     problem = send(node, file=PROJECT, tests={**TESTS, "testmesh.ini": "[testmesh]\n" + line})
     assert (problem["status"], problem["code"]) == (422, "bad-settings")
     assert "testmesh.ini, line 2: " + line.split()[0] in problem["detail"]
+
+
+SLIPS = {"[hiden]\ntest_shop.py = count": "line 1: unknown section [hiden]; did you mean [hidden]?",
+         "scale = 10\n[Enw]": "line 2: unknown section [Enw]; did you mean [env]?",
+         "\nDOCTEST = shop.py": 'line 2: unknown key "DOCTEST"; did you mean "doctests"?',
+         "dist = each": "line 1: dist = each is not valid; write no, loadfile or load"}
+
+
+@pytest.mark.parametrize("text", SLIPS)
+def test_a_slip_refuses_an_instructors_tests(node: Node, text: str) -> None:
+    problem = send(node, file=PROJECT, tests={**TESTS, "testmesh.ini": text})
+    assert (problem["status"], problem["code"]) == (422, "bad-settings")
+    assert "testmesh.ini, " + SLIPS[text] in problem["detail"]
+
+
+def test_each_command_refuses_tests_with_a_slip(tmp_path: pathlib.Path) -> None:
+    def client(*words: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run([PROGRAM, *words], cwd=tmp_path, capture_output=True, text=True, check=False,
+                              env={**environment(), "TESTMESH_NODE": str(node.address), "TESTMESH_TOKEN": STAFF})
+
+    plugin_runs.write(tmp_path, {"shop/shop.py": "", "good/test_a.py": PASSES, "bad/test_a.py": PASSES,
+                                 "bad/testmesh.ini": "[hiden]\ntest_a.py = count\n", "roster.txt": "Ana\n"})
+    with Node(tmp_path / "node", *token_options(tmp_path), is_warm=True) as node:
+        assert client("run", "shop", "--tests", "good", "--name", "slip").returncode == 0
+        assert client("assignment", "new", "open", "--tests", "good", "--roster", "roster.txt").returncode == 0
+        for words in ("run shop --tests bad", "check bad", "rerun slip --tests bad", "inspect shop --tests bad",
+                      "assignment new other --tests bad --roster roster.txt", "assignment tests open bad"):
+            done = client(*words.split())
+            assert done.returncode == 4 and "line 1: unknown section [hiden]; did you mean" in done.stderr, done
+
+
+def test_a_students_slip_is_a_note(node: Node) -> None:
+    document = send(node, file={**PROJECT, "testmesh.ini": "[enw]\nA = 1\n"}, tests={"test_a.py": PASSES})
+    [project] = document["projects"].values()
+    assert (read_verdict(node, document), project["nota"]) == ("passed", 20)
+    assert project["notes"] == ["testmesh.ini line 1: unknown section [enw]; did you mean [env]?"]
 
 
 def list_cases() -> list[tuple[str, str, str]]:

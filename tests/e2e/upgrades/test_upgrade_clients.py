@@ -90,3 +90,25 @@ def test_the_last_node_is_refused_until_it_is_upgraded(last_program: str, tmp_pa
         node.program = PROGRAM
         check_failure(run_plugin(node.start(), project))
         assert ask(node, STAFF, "GET", "/evaluation").json()["items"][0]["rerun_of"] == first["id"]
+
+
+def test_settings_that_the_last_release_stored_or_wrote_stay_usable(last_program: str, tmp_path: Path) -> None:
+    slips = {**TESTS, "testmesh.ini": "colour = red\n[hiden]\ntest_calc.py = count\n"}
+    project = plugin_runs.write(tmp_path / "calc", {**CODE, "test_a.py": "def test(): pass\n"})
+    tests = plugin_runs.write(tmp_path / "tests", slips)
+    with Node(tmp_path / "node", *token_options(tmp_path), program=last_program) as node:
+        course = Course.create(node, STAFF, slips, "Ana\n")
+        check_failure(run_client(last_program, node, "run", project, "--tests", tests, "--name", "class"))
+        assert run_client(last_program, node, "run", project, "--name", "own", "--dist", "load").returncode == 0
+        recipe = run_client(last_program, node, "show", "own", "--recipe").stdout
+    with Node(tmp_path / "node", *token_options(tmp_path)) as node:
+        course.node = node
+        course.hand_in("Ana", CODE)
+        assert course.wait_marked() == {"Ana": 10}
+        check_failure(run_client(PROGRAM, node, "rerun", "class"))
+        (tests / "testmesh.ini").unlink()
+        heir = run_client(PROGRAM, node, "rerun", "class", "--tests", tests)
+        assert heir.returncode == 4 and 'previous testmesh.ini: unknown key "colour"' in heir.stderr, heir
+        (project / "testmesh.ini").write_text(recipe)
+        again = run_client(PROGRAM, node, "run", project)
+        assert "[testmesh]" in recipe and again.returncode == 0, again

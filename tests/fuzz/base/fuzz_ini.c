@@ -13,7 +13,7 @@ static int look(void *arg, const struct ini_row *row, struct err *err)
 {
     unsigned *line = arg;
     (void)err;
-    assert(row->line > *line && row->key[0] != '\0');
+    assert(row->line > *line && (row->key[0] == '\0') == (row->setting == SETTING_UNKNOWN_SECTION));
     assert(strlen(row->section) <= INI_NAME_MAX && strlen(row->key) <= INI_NAME_MAX);
     assert(strlen(row->value) <= (size_t)2 * INI_VALUE_MAX);
     *line = row->line;

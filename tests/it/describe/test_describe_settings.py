@@ -74,7 +74,7 @@ def test_install(settings: Settings, value: str, is_editable: bool) -> None:
     ("{\\rtf1 dist = load}", "is a word processor's document; save it as plain text"),
     ("[testmesh]\ndist = each", "line 2: dist = each is not valid; write no, loadfile or load"),
     ("[testmesh]\n\nrequirments = needs.txt", 'line 3: unknown key "requirments"; did you mean "requirements"?'),
-    ("[tests]\nrequirements = needs.txt", "line 1: unknown section [tests]; the sections are [testmesh] and [env]"),
+    ("[test-mesh]\ndist = no\ntox = none", "line 1: unknown section [test-mesh]; did you mean [testmesh]?"),
     ("[testmesh]\npython = newest", "line 2: python = newest is not valid; write for example >=3.10"),
     ("[testmesh]\ninstall = wheel", "line 2: install = wheel is not valid; write editable"),
     ("dist = no\nDist = load", "line 2: dist is set again, and only the last value counts")])
@@ -113,6 +113,7 @@ def test_stored_tests_with_an_invalid_value_still_run(tmp_path: Path) -> None:
 @pytest.mark.parametrize("text, ending", [
     ("Test_Timeout = 2s", "instructor's tests: test_timeout; for your own, use --test-timeout or pytest-timeout"),
     ("scale = 100\nfolder = src\n[points]\ntest_a = 2\ntest_b = 3", "instructor's tests: scale, folder, [points]"),
+    ("conceal = no\nscale = all", "instructor's tests: conceal, scale"),
     ("[env]\nDIST = el9\ndist = no", "3: dist is in [env], so it is a variable; the setting belongs in [testmesh]")])
 def test_lines_without_the_expected_effect_have_one_note(settings: Settings, text: str, ending: str) -> None:
     (note,) = settings(text)["notes"]

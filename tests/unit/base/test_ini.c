@@ -31,8 +31,9 @@ static void test_what_people_write(void **unused)
     (void)unused;
     reads("", "");
     reads("a=1", "1 [] a=1|");
-    reads("# c\n\n[ one ]\n a = 1 \n[two] # c\nb : \"x # y\" # c\nc\n",
-          "4 [one] a=1|6 [two] b=x # y|7 [two] c=|");
+    reads("# c\n\n[ Env ]\n a = 1 \n[testmesh] # c\nb : \"x # y\" # c\nc\n",
+          "4 [Env] a=1|6 [testmesh] b=x # y|7 [testmesh] c=|");
+    reads("[one]\na = 1\nb = 2\n[two]\n[env]\nc = 3", "1 [one] =|4 [two] =|6 [env] c=3|");
     reads("test_calc.py::test_add = 2 ; two\n@slow=3\n",
           "1 [] test_calc.py::test_add=2|2 [] @slow=3|");
     reads("list =\n  a\n  b # c\nnext = #1\nlast = #\n", "1 [] list=\na\nb|4 [] next=|5 [] last=|");

@@ -140,16 +140,14 @@ static void test_variables_keep_their_case(void **unused)
     assert_string_equal(grading.variables.items[0], "Mode=a=b");
 }
 
-static void test_what_is_not_known_is_noted(void **unused)
+static void test_an_unknown_name_is_refused_with_the_nearest(void **unused)
 {
     (void)unused;
-    assert_int_equal(read_settings("scal = 3\n[other]\na = 1\n"), 0);
-    assert_int_equal(grading.note_count, 2);
-    assert_string_equal(grading.notes[0].why,
-                        "line 1: unknown key \"scal\"; did you mean \"scale\"?");
-    assert_string_equal(grading.notes[1].why,
-                        "line 3: unknown section [other]; known are testmesh, "
-                        "env, points and hidden");
+    refused("scal = 3\n", "line 1: unknown key \"scal\"; did you mean \"scale\"?");
+    refused("Program = a.py\nPROGRAMM = b.py\n",
+            "line 2: unknown key \"PROGRAMM\"; did you mean \"program\"?");
+    refused("\n[Hiden]\na = count\n", "line 2: unknown section [Hiden]; did you mean [hidden]?");
+    refused("[other]\n", "line 1: unknown section [other]; the sections are [testmesh] and");
 }
 
 static void test_form_fields_that_nobody_reads_are_noted(void **unused)
@@ -190,19 +188,17 @@ static void test_a_survey_gives_what_the_settings_leave_open(void **unused)
 {
     static const char report[] =
         NOTEBOOK ", \"points\": [{\"what\": \"hw1.ipynb::q1\", \"milli\": 2500}], \"hidden\": "
-                 "[{\"what\": \"hw1.ipynb::q2\", \"until_published\": true}], \"keys\": "
-                 "[\"program\"], \"test_timeout_ms\": 5000, \"submission\": \"src\"}";
+                 "[{\"what\": \"hw1.ipynb::q2\", \"until_published\": true}], "
+                 "\"test_timeout_ms\": 5000, \"submission\": \"src\"}";
     (void)unused;
-    assert_int_equal(read_surveyed(report, "Program = a.py\nprogramm = b.py\n"), 0);
+    assert_int_equal(read_surveyed(report, "Program = a.py\n"), 0);
     assert_true(doc_has_format(&grading.doc));
     assert_int_equal(grading.doc.test_timeout_ms, 5000);
     assert_string_equal(grading.doc.placement, "submission=src\n");
     assert_true(grading.doc.points[0].is_of_format && grading.doc.points[0].milli == 2500);
     assert_true(grading.doc.hidden[0].is_of_format && grading.doc.hidden[0].is_until_published);
-    assert_int_equal(grading.note_count, 2);
+    assert_int_equal(grading.note_count, 1);
     assert_string_equal(grading.notes[0].why, "format: notebook");
-    assert_string_equal(grading.notes[1].why,
-                        "line 2: unknown key \"programm\"; did you mean \"program\"?");
     assert_int_equal(read_surveyed(report, "test_timeout = none\nsubmission = lib\n"), 0);
     assert_int_equal(grading.doc.test_timeout_ms, 0);
     assert_string_equal(grading.doc.placement, "submission=src\nsubmission=lib\n");
@@ -233,7 +229,7 @@ int main(void)
         cmocka_unit_test_teardown(test_a_survey_that_cannot_be_used_refuses_the_tests, clean),
         cmocka_unit_test_teardown(test_variables_keep_their_case, clean),
         cmocka_unit_test_teardown(test_what_is_wrong_is_named_with_its_line, clean),
-        cmocka_unit_test_teardown(test_what_is_not_known_is_noted, clean),
+        cmocka_unit_test_teardown(test_an_unknown_name_is_refused_with_the_nearest, clean),
         cmocka_unit_test_teardown(test_form_fields_that_nobody_reads_are_noted, clean),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
