@@ -3,9 +3,11 @@
 In mirror mode the caller lists the files, packages and variables that it has withheld, and observer.py notices each use
 of one. A test is aborted at its first use and gets no result. So it takes no path that it would not take on the
 caller's machine, and leaves no wrong value in a cache or a module. The next test that needs the value repeats the use.
-A use that belongs to no test causes only a warning. A test that fails after a sign from outside (signs.py) is handed
-back, too, and so is one that skips itself after a failed connection. In all cases the caller runs the whole module, so
-its remaining tests are not run here.
+A test that fails after a sign from outside (signs.py) is handed back, too, and so is one that skips itself after a
+failed connection. In all cases the caller runs the whole module, so its remaining tests are not run here.
+
+If pytest's start-up uses a file or a variable, no test runs, and the caller ends with an error. Any other use that
+belongs to no test causes only a warning.
 
 A missing path or program is a sign only if the caller has it. The key "present" of withheld.json lists those that it
 is known to have. Others go into the test's report, and the caller looks.
@@ -13,7 +15,8 @@ is known to have. Others go into the test's report, and the caller looks.
 The key "local" of withheld.json says what the caller can do: "allowed", "forbidden" (--mesh-no-local; a test that is
 handed back is an error) or "service" (likewise, but variables only warn).
 
-Reasons, warnings and notes are sent as warnings of special categories, which plugin/mirror/local.py reads.
+Reasons, warnings and notes are sent as warnings of special categories, which plugin/mirror/local.py reads. The warning
+of a use by the start-up has "KIND NAME" in place of a path.
 """
 from __future__ import annotations
 
@@ -21,6 +24,7 @@ import contextlib
 import errno
 import json
 import os
+import shlex
 import sys
 import traceback
 from _thread import get_ident
@@ -43,6 +47,9 @@ USES = {"file": "uses {0}, which is not sent (--mesh-include sends it)",
         "package": "imports {0}, which is left out on the mesh",
         "git": "uses the project's git history, which is not sent",
         "variable": "reads the variable {0}, which is not sent (--mesh-env {0} sends it)"}
+SENDERS = {"file": "--mesh-include", "variable": "--mesh-env"}
+START_UP = ("pytest's start-up uses {0}, which is not sent ({1}={0} sends it, and --mesh-unneeded={0} declares that "
+            "the tests do not need it)")
 
 
 def to_callers_path(name: str) -> str:
@@ -106,6 +113,8 @@ class Handback:
         self.recorder = recorder
         self.texts = {WARNING: job.setdefault("warnings", []), NOTE: job.setdefault("notes", [])}
         self.warned: set[str] = set()
+        self.is_starting = True  # the loop over the tests has not begun
+        self.start_up_uses: dict[str, str] = {}  # "KIND NAME", by the text of the warning
         self.delivered: dict[tuple[str, str], int] = {}  # how many texts were sent, by module and category
         self.main = getpid(), get_ident()
         self.uses: list[str] = []  # the reasons to hand back the current test or collector
@@ -128,12 +137,20 @@ class Handback:
         self.import_signs: dict[str, signs.Found] = {}  # of the collector that first imported each module, by name
         self.graph = neighbours.ImportGraph(root)
         self.moved: dict[str, str] = {}  # the modules that the caller runs, with the reason
+        # These describe the caller's terminal. FORCE_COLOR is not sent, since it would colour the stored results.
+        self.harmless = {"FORCE_COLOR", *job.get("unusable", ())}
         listed["variables"] = [*listed.get("variables", ()), *job.get("unusable", ())]
         self.observer = observer.Observer(root, listed, self._on_use, self.signs)
 
     def _on_use(self, kind: str, name: str) -> None:
         """Records a use, and aborts the test if possible. The observer calls this from any thread."""
-        use = USES[kind].format(to_callers_path(name))
+        name = to_callers_path(name)
+        if self.is_starting and not self.is_attributed and kind in SENDERS and name not in self.harmless:
+            text = START_UP.format(shlex.quote(name), SENDERS[kind])
+            self.start_up_uses[text] = f"{kind} {name}"
+            self._warn(text)
+            return
+        use = USES[kind].format(name)
         if not self.is_attributed or (kind == "variable" and self.local == "service"):
             self._warn("the suite " + use)
             return
@@ -161,7 +178,8 @@ class Handback:
 
     def _send(self, category: str, text: str, nodeid: str = "") -> None:
         name = records.cut(self.recorder.ids.of(nodeid, ""), records.ID_MAX)
-        self.recorder.stream.send(records.WARNED, name, category, records.cut(text, records.MESSAGE_MAX), "", 0)
+        self.recorder.stream.send(records.WARNED, name, category, records.cut(text, records.MESSAGE_MAX),
+                                  records.cut(self.start_up_uses.get(text, ""), records.ID_MAX), 0)
 
     def _deliver_texts(self, nodeid: str) -> None:
         """Sends the warnings and notes that the module of `nodeid` lacks; the node accepts them only for a module. Each
@@ -222,6 +240,7 @@ class Handback:
     @pytest.hookimpl(hookwrapper=True)
     def pytest_runtestloop(self, session: pytest.Session) -> Iterator[None]:
         """Compares the skip and xfail marks with those of the caller, which has evaluated them at the same point."""
+        self.is_starting = False
         for item in session.items:
             on_caller, on_mesh = self.recorder.selection.flags_of(item), excuse.excuse_of(item)
             if on_caller != on_mesh:
@@ -234,7 +253,8 @@ class Handback:
     def pytest_runtest_protocol(self, item: pytest.Item) -> Iterator[None]:
         self.uses, self.ends_shared = [], False
         self._enter(plugin.path_of(item))
-        reason = self.moved.get(self.module) or self.differing.get(item)
+        reason = ("follows a start-up that uses something that is not sent" if self.start_up_uses else
+                  self.moved.get(self.module) or self.differing.get(item))
         if reason:
             self.uses.append(reason)
             item.add_marker(pytest.mark.skip(reason="it " + self.uses[0]))

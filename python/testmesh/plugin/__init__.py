@@ -55,6 +55,9 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
     group.addoption("--mesh-include", action="append", default=[], metavar="GLOB",
                     help="also send the ignored, secret or neighbouring files of this pattern, which is relative to "
                          "the project")
+    group.addoption("--mesh-unneeded", action="append", default=[], metavar="NAME",
+                    help="the tests do not need this variable, file or folder: they run on the mesh without it, even "
+                         "if they look for it")
     group.addoption("--mesh-fetch", action="append", default=[], metavar="GLOB",
                     help="bring back the files of this pattern that the tests write")
     group.addoption("--mesh-replay", metavar="ID[:TEST]",

@@ -64,7 +64,7 @@ class Refused(Exception):
 
     def __init__(self, status: int, code: str, detail: str, advice: str = "") -> None:
         super().__init__(f"{detail}; {advice}" if advice else detail)
-        self.status, self.code, self.detail = status, code, detail
+        self.status, self.code = status, code
 
 
 class OlderNode(Refused):
@@ -248,7 +248,8 @@ class Node:
             return urllib.request.build_opener(proxy, _NoRedirects, *tls).open(request, timeout=timeout)
         except urllib.error.HTTPError as error:
             wait = error.headers.get("Retry-After", "")
-            refused = _read_refusal(error)
+            with error:  # left open, it would cause a ResourceWarning in a local test
+                refused = _read_refusal(error)
             seconds = parse_retry_after(wait)
             if seconds is not None and error.code in (429, *GATEWAY_ERRORS):
                 raise Busy(refused, seconds) from None

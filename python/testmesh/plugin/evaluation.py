@@ -28,6 +28,7 @@ from testmesh.plugin.early_upload import EarlyUpload
 from testmesh.plugin.sent_files import JSON_MAX, Change, SentFiles
 
 SERVER_ERROR = 500
+PYTHON_MISSING = "python-missing"  # the code with which a node refuses to mirror a Python that no node has
 PAGE_SIZE = 1000
 PROGRESS_INTERVAL_S = 10  # between two progress lines, if the output is not a terminal
 # The wait before a run is cancelled for a failure, so that a nearly finished run delivers all its results.
@@ -232,7 +233,7 @@ class Evaluation:
                 self._send("/evaluation", text, archive, **self.name_field)
             return True
         except Refused as error:
-            if error.status >= SERVER_ERROR or (change.is_rerun and mode.by_refusal(error.code, error.detail)):
+            if error.status >= SERVER_ERROR or (change.is_rerun and error.code == PYTHON_MISSING):
                 raise
             return False  # if the request itself is wrong, the full upload will report that
         finally:
@@ -307,6 +308,15 @@ class Evaluation:
         if document and tests > sum(project.get("elsewhere", 0) for project in document["projects"].values()):
             with contextlib.suppress(Busy, NoNode, Refused):
                 self.node.request("PUT", f"/evaluation/{self.id}/handed-back?tests={tests}")
+
+    def lacks_python(self, version: str) -> bool:
+        """Whether it is known that no node has this minor version."""
+        try:
+            nodes = self.node.request("GET", "/nodes").get("nodes", ())
+        except (Busy, NoNode, Refused):
+            return False
+        offered = {each for node in nodes for each in node.get("tools", {}).get("pythons", ())}
+        return bool(offered) and version not in offered
 
     def delete(self, id: str) -> bool:
         try:

@@ -67,11 +67,6 @@ def by_runner(installed: frozenset[str], absent: Sequence[str]) -> str | None:
         if absent and installed <= BARE_PACKAGES else None
 
 
-def by_refusal(code: str, detail: str) -> str | None:
-    """Finds out from a node's error code and detail whether it could accept the run in detect mode."""
-    return detail if code == "python-missing" else None
-
-
 def by_failure(failure: Failure, additions: Additions) -> str | None:
     """Finds out whether an addition of detect mode could cure an error of the local collection."""
     top = failure.module.partition(".")[0]

@@ -61,7 +61,7 @@ def is_local(package: Package, rejected: Rejected) -> bool:
 
 
 def check(config: pytest.Config, layout: Layout, is_chosen: bool) -> list[str]:
-    """Raises UsageError if the node may install a namesake after a fallback. Returns warnings instead if an option has
+    """Raises UsageError if the node may install a namesake after a fallback. Returns notes instead if an option has
     chosen the mode, or if the origin of the package is unknown."""
     rejected = Rejected(config)
     installed = find_packages(Path(entry).absolute() for entry in sys.path if isinstance(entry, str))
@@ -75,11 +75,11 @@ def check(config: pytest.Config, layout: Layout, is_chosen: bool) -> list[str]:
     taken = taken_from_index(lists, {name: each.requires for name, each in installed.items()}) if at_risk else set()
     names = [package.name for package in at_risk if package.name in taken]
     local = [name for name in names if is_local(installed[name], rejected)]
-    warnings = [f"{name} comes from the mesh's index, which lacks the wheel that is installed here"
-                for name in names if name not in local]
+    notes = [f"{name} comes from the mesh's index, which lacks the wheel that is installed here"
+             for name in names if name not in local]
     if local:
-        warnings.append(f"detect mode takes {', '.join(local)} from the mesh's index, but yours is from elsewhere; "
-                        "state its source in the project's requirements, as in `-e ../lib` or [tool.uv.sources]")
+        notes.append(f"detect mode takes {', '.join(local)} from the mesh's index, but yours is from elsewhere; "
+                     "state its source in the project's requirements, as in `-e ../lib` or [tool.uv.sources]")
         if not is_chosen:
-            raise pytest.UsageError("--mesh: " + warnings[-1])
-    return warnings
+            raise pytest.UsageError("--mesh: " + notes[-1])
+    return notes

@@ -17,10 +17,10 @@ def display_name(name: str) -> str:
     return printable(local_name(name))
 
 
-def warn_of_names(layout: Layout, summary: Summary) -> None:
+def note_names(layout: Layout, summary: Summary) -> None:
     if layout.misnamed:
-        summary.warn("these files are not sent, because their names are not UTF-8 or have a control character, "
-                     f"a backslash or a drive letter: {join_names(map(display_name, layout.misnamed))}")
+        summary.notes.append("these files are not sent, because their names are not UTF-8 or have a control character, "
+                             f"a backslash or a drive letter: {join_names(map(display_name, layout.misnamed))}")
 
 
 def report_untracked(layout: Layout, earlier: Collection[str], summary: Summary) -> None:

@@ -81,7 +81,7 @@ class Remote:
         layout, ordering, evaluation, options = self.layout, self.ordering, self.evaluation, self.make_options()
         self.summary.notes += layout.notes
         self.summary.details += layout.details
-        notices.warn_of_names(layout, self.summary)
+        notices.note_names(layout, self.summary)
         if self.secrets and not self.node.is_private:
             source = "--mesh-env" if self.config.option.mesh_env else "secret options"
             self.summary.notes.append(f"warning: the values of {source} went to {self.node.name} without TLS")

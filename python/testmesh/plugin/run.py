@@ -2,8 +2,8 @@
 
 A run usually begins in mirror mode (mirror/run.py): pytest collects here, and the mesh runs those tests with this
 machine's packages. If that proves impossible before the first test is reported, the run falls back to detect mode
-(detect.py), in which the mesh installs the project's packages and collects itself. With options such as --pdb, or under
-PyPy, all tests run here instead. The last hooks set the exit status and print the summary.
+(detect.py), in which the mesh installs the project's packages and collects itself. With options such as --pdb, or if no
+node has this Python, all tests run here instead. The last hooks set the exit status and print the summary.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ import os
 import platform
 import re
 import sys
+import sysconfig
 from collections import Counter
 from typing import Any, Collection, Generator, Iterable, Iterator
 
@@ -23,7 +24,7 @@ from testmesh.plugin.client import Node, NoNode, Refused
 from testmesh.plugin.collection_watch import CollectionWatch, withdraw_collection
 from testmesh.plugin.command import Command, find_owner
 from testmesh.plugin.detect import Detect
-from testmesh.plugin.evaluation import SERVER_ERROR, MeshFault
+from testmesh.plugin.evaluation import PYTHON_MISSING, SERVER_ERROR, MeshFault
 from testmesh.plugin.layout import find_top
 from testmesh.plugin.local_plugins import LocalPlugins
 from testmesh.plugin.mirror import roles
@@ -73,7 +74,7 @@ class MeshRun:
     def __init__(self, config: pytest.Config, node: Node, command: Command) -> None:
         self.config, self.node, self.command = config, node, command
         self.is_forced = config.known_args_namespace.mesh_mode == "mirror"
-        self.summary = Summary(self.is_forced)
+        self.summary = Summary()
         self.reason: str | None = None  # why the run uses detect mode; None in mirror mode
         self.collection_watch: CollectionWatch | None = None
         self.mirror: Mirror | None = None
@@ -83,6 +84,7 @@ class MeshRun:
         self.mistyped: list[str] = []  # unknown options that no missing package explains
         self.earlier: Collection[str] | None = None  # the names of the files that the previous run sent
         self.local_line = ""  # says why all tests run here, unless mirror mode fails
+        self.missing_python = ""  # this build or version of CPython, once it is known that no node has it
         self.xdist_mode = ""  # as xdist.read_mode() returns it
         self.has_workers = False
         self.parallel = Parallel(config)
@@ -152,6 +154,8 @@ class MeshRun:
             option.mesh_dist = "no"
         if hasattr(option, "numprocesses"):  # turn off pytest-xdist
             option.numprocesses, option.dist, option.tx = None, "no", []
+        if sysconfig.get_config_var("Py_GIL_DISABLED"):  # a node would take the ordinary build of this version
+            self.missing_python = "a free-threaded Python"
         self._choose_where_to_run()
         if self.local_line and any(getattr(option, name, None) for name in ("looponfail", "regen_from")):
             print(self.local_line, flush=True)  # these options start no session in this process
@@ -159,12 +163,15 @@ class MeshRun:
 
     def _choose_where_to_run(self) -> None:
         """Handles the options that need this terminal or rewrite this checkout, and an interpreter that no node has.
-        Called again after a fallback."""
+        Called again after a fallback, and if the mesh lacks this version of Python."""
+        self.local_line = ""
         interactive, update = self.command.find_interactive_option(), self.command.find_update_option()
         if interactive:
             need, obstacle = f"{interactive} needs this terminal", f"{interactive} does not work on a mesh"
         elif self.implementation != CPYTHON and not self.is_detect_chosen:
             need = obstacle = f"no node has {self.implementation}"
+        elif self.missing_python and self.mirror:
+            need = obstacle = f"no node has {self.missing_python}"
         elif update:
             need, obstacle = f"{update} rewrites this checkout", ""
         else:
@@ -172,7 +179,7 @@ class MeshRun:
         objection = why_not_local(self.config) if self.mirror else self.reason
         self.local_line = "" if objection else f"mesh: the tests run here, because {need}"
         if objection and obstacle:
-            remedy = "" if interactive else f"; to test on {CPYTHON} instead, add --mesh-mode=detect"
+            remedy = "" if interactive else "; to test on the mesh's Python instead, add --mesh-mode=detect"
             raise pytest.UsageError(f"--mesh: {obstacle}, and the tests cannot run here, because {objection}{remedy}")
         if objection:
             self.config.option.mesh_dist = "no"
@@ -206,7 +213,7 @@ class MeshRun:
         return None
 
     def _collect_on_mesh(self, session: pytest.Session) -> None:
-        self.summary = Summary(fails_on_warnings=False)
+        self.summary = Summary()
         if self.remote:
             self.remote.evaluation.early_upload.close()
         if self.is_forced:
@@ -216,6 +223,8 @@ class MeshRun:
         self._choose_where_to_run()
         if self.implementation != CPYTHON:
             self.summary.notes.append(f"the mesh uses {CPYTHON}, not {self.implementation}")
+        if self.missing_python:
+            self.summary.notes.append(f"no node has {self.missing_python}")
         self.remote = self._make_remote(Ordering(self.config))
         self.remote.layout.add_dependencies()
         uses = groups.find_in_sources(self.remote.layout, self.remote.evaluation.patterns)
@@ -223,8 +232,7 @@ class MeshRun:
         skipped = checks.skip(self.remote, None)
         # Except in lenient mode, the processes on the mesh report the skipped checks themselves.
         self.skipped_checks = skipped if self.config.option.mesh_lenient else set()
-        for warning in namesakes.check(self.config, self.remote.layout, self.is_detect_chosen):
-            self.summary.warn(warning)
+        self.summary.notes += namesakes.check(self.config, self.remote.layout, self.is_detect_chosen)
         self.detect = Detect(self.remote)
         with exit_on_mesh_error():
             self.detect.collect(session)
@@ -246,25 +254,35 @@ class MeshRun:
             if session.items:
                 self.mirror.run(session, self.remote, self.parallel)
         except Fallback as reason:
-            self._fall_back(str(reason))
+            if self.remote.evaluation.lacks_python(PYTHON):
+                self._stay_here(self.remote)
+            else:
+                self._fall_back(str(reason))
         except Refused as error:
-            self._fall_back(mode.by_refusal(error.code, error.detail))
-            if not self.reason:
+            if error.code != PYTHON_MISSING:
                 raise
+            self._stay_here(self.remote)
         finally:
-            totals.on_mesh = sum((self.remote.replayed & Counter(item.nodeid for item in session.items)).values())
-            if totals.here < totals.collected or self.parallel.has_started:
-                self.skipped_checks = checks.skip(
-                    self.remote, None if self.command.find_update_option() else session.items)
+            if self.remote:
+                totals.on_mesh = sum((self.remote.replayed & Counter(item.nodeid for item in session.items)).values())
+                if totals.here < totals.collected or self.parallel.has_started:
+                    self.skipped_checks = checks.skip(
+                        self.remote, None if self.command.find_update_option() else session.items)
+
+    def _stay_here(self, remote: Remote) -> None:
+        """Leaves the collected tests to pytest's own loop, because no node has this version of Python."""
+        remote.evaluation.early_upload.close()
+        self.remote, self.summary, self.missing_python = None, Summary(), f"Python {PYTHON}"
+        self._choose_where_to_run()
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtestloop(self, session: pytest.Session) -> bool | None:
+        if self.mirror and not self.local_line:
+            with exit_on_mesh_error():
+                self._run_mirror(session)
         if self.mirror and self.local_line:
             write_line(self.config, self.local_line, yellow=True)
             return None
-        if self.mirror:
-            with exit_on_mesh_error():
-                self._run_mirror(session)
         if not self.mirror and not self.detect:
             withdraw_collection(session)
             self._collect_on_mesh(session)
@@ -295,6 +313,11 @@ class MeshRun:
         if has_too_many_warnings(self.config):  # pytest reports it here, so no process needs to
             faults[:] = [fault for fault in faults if fault.code != MAX_WARNINGS_ERROR]
             exitstatus = exitstatus or MAX_WARNINGS_ERROR
+        if self.detect and (repair := verdict.find_repair(self.detect.remote.results.document)):
+            if exitstatus in (pytest.ExitCode.OK, pytest.ExitCode.NO_TESTS_COLLECTED):
+                faults.append(verdict.Fault(repair, code=pytest.ExitCode.USAGE_ERROR))
+            else:
+                self.summary.notes.append(repair)
         add_faults_to_junit(self.config, [(fault.message, self._localise(fault.detail)) for fault in faults])
         yield
         if self.mirror and session.exitstatus not in (pytest.ExitCode.OK, exitstatus):

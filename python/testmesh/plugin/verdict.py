@@ -65,6 +65,11 @@ def faults(document: Record, tests: list[Record]) -> list[Fault]:
     return found
 
 
+def find_repair(document: Record) -> str:
+    """Says what is wrong with a project that the mesh could not set up as declared, but has tested anyway; or ""."""
+    return next((project["repair"] for project in document.get("projects", {}).values() if project.get("repair")), "")
+
+
 def repeats_fault(record: Record, found: list[Fault]) -> bool:
     """Whether a result only says that a fault kept its file from running."""
     return record["test"] == record["module"] and any(

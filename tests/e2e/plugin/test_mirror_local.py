@@ -123,7 +123,8 @@ def test_red_tests_stay_red(node: Node, caller: Caller, tmp_path: Path, dist: st
     caller.run(folder, "--junitxml=plain.xml", **variables)
     done = caller.run(folder, "--junitxml=mesh.xml", f"--mesh={node.address}", f"--mesh-dist={dist}", **variables)
     assert done.returncode == 1, done.stdout + done.stderr
-    assert counts(folder / "mesh.xml") == counts(folder / "plain.xml"), done.stdout
+    order = [("testmesh", "error outside of the tests 1", "error")] * (dist == "no")
+    assert counts(folder / "mesh.xml")[1] == counts(folder / "plain.xml")[1] + order, done.stdout
     for text in ("because it uses the project's git history, which is not sent: test_tracked.py\n",
                  "because it reads the variable RUN_SLOW, which is not sent (--mesh-env RUN_SLOW sends it): "
                  "test_full.py\n",
@@ -131,7 +132,7 @@ def test_red_tests_stay_red(node: Node, caller: Caller, tmp_path: Path, dist: st
                  "because it uses vectors/, which is not sent (--mesh-include sends it): test_vectors.py\n",
                  "21 collected, 3 ran on 1 node, 18 here;"):
         assert text in done.stdout, done.stdout
-    assert done.stdout.count("mesh: warning") == done.stdout.count("did not run in one process") == (dist == "no")
+    assert done.stdout.count("mesh: ERROR") == done.stdout.count("did not run in one process") == (dist == "no")
     assert stored(node, done.stdout) == {"passed": 2, "failed": 1, "elsewhere": 18}
 
 
@@ -162,31 +163,6 @@ def test_a_named_service_forbids_them_too(node: Node, caller: Caller, tmp_path: 
     done = caller.run(folder, f"--mesh={node.address}", *words)
     assert (done.returncode, "names a service" in done.stdout) == (code, bool(code)), done.stdout + done.stderr
     assert "its file is not sent" in done.stdout and "mesh: evaluation" not in done.stdout
-
-
-def test_a_use_for_the_whole_suite_is_a_warning(node: Node, caller: Caller, tmp_path: Path) -> None:
-    folder = checkout(tmp_path, {**OK, "conftest.py": "import os\nos.path.exists('.env')\n"})
-    for words, code, kind in (([], 0, "warning"), (["--mesh-mode=mirror"], 1, "ERROR")):
-        done = caller.run(folder, "-q", f"--mesh={node.address}", *words)
-        assert done.returncode == code, done.stdout
-        assert done.stdout.splitlines()[-2].startswith(f"mesh: {kind}: the suite uses .env, which is not sent")
-
-
-def test_a_suite_that_cannot_start_names_the_variable(node: Node, caller: Caller, tmp_path: Path) -> None:
-    folder = checkout(tmp_path, {**OK, "conftest.py": "import os\nos.environ['KEY']\n"})
-    done = caller.run(folder, f"--mesh={node.address}", KEY="1")
-    assert done.returncode != 0 and "--mesh-env KEY" in done.stdout + done.stderr, done.stdout + done.stderr
-
-
-def test_a_class_of_settings_names_its_variables(node: Node, caller: Caller, tmp_path: Path) -> None:
-    folder = checkout(tmp_path, {**OK, "pydantic_settings.py": "class BaseSettings: pass\n", "conftest.py": """
-import types, pydantic_settings
-class Settings(pydantic_settings.BaseSettings):
-    model_config = {"env_prefix": "app_"}
-    model_fields = {"debug": types.SimpleNamespace(validation_alias=None)}
-"""})
-    done = caller.run(folder, f"--mesh={node.address}", APP_DEBUG="1", DEBUG="1")
-    assert re.findall(r"reads the variable (\w+)", done.stdout) == ["APP_DEBUG"], done.stdout + done.stderr
 
 
 def test_a_shared_teardown_does_not_fail_unseen(node: Node, caller: Caller, tmp_path: Path) -> None:

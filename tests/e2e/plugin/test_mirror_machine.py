@@ -99,7 +99,7 @@ def test_a_sign_counts_from_the_import_on_and_in_fixtures(node: Node, caller: Ca
         "conftest.py": f"import socket, pytest\n@pytest.fixture(scope='session')\ndef is_up(): return {probe}\n",
         "test_a.py": f"import socket\nIS_UP = {probe}\ndef test_it(): assert IS_UP\n",
         "test_b.py": "def test_it(is_up): pass\n", "test_c.py": "def test_it(is_up): assert is_up\n",
-        "test_d.py": "def test_red(): assert False\n"}).compare("--mesh-dist=no")
+        "test_d.py": "def test_red(): assert False\n"}).compare()
     assert "3 ran on 1 node, 2 here" in done.stdout and ": test_a.py, test_c.py\n" in done.stdout, done.stdout
 
 
@@ -140,16 +140,19 @@ def test_waiting_for_the_suites_own_server_is_no_sign(node: Node, caller: Caller
     assert "6 passed, 2 skipped, 3 errors" in done.stdout, done.stdout
 
 
-def test_a_module_that_leaves_the_one_process_warns(node: Node, caller: Caller, tmp_path: Path) -> None:
+@pytest.mark.parametrize("files, words", [({"testmesh.ini": "[testmesh]\ndist = no\n"}, []), ({}, ["--mesh-dist=no"]),
+                                          ({"pytest.ini": "[pytest]\nmesh_dist = no\n"}, [])])
+def test_a_module_that_leaves_the_one_process_is_an_error(node: Node, caller: Caller, tmp_path: Path,
+                                                          files: dict[str, str], words: list[str]) -> None:
     moves = "import os, pytest\ndef test_it(): os.environ['COUNTRY']\n"
     checkout = Checkout(caller, node, tmp_path, {
-        "testmesh.ini": "[testmesh]\ndist = no\n", "test_moves.py": moves,
-        "test_marked.py": moves + "pytestmark = pytest.mark.mesh_local\n",
+        **files, "test_moves.py": moves, "test_marked.py": moves + "pytestmark = pytest.mark.mesh_local\n",
         "test_skips.py": "import os, pytest\ndef test_it(): pytest.skip(os.environ['COUNTRY'])\n"})
-    done = checkout.run("--mesh-mode=mirror")
+    done = checkout.run(*words)
     assert done.returncode == 1 and "3 passed, 1 skipped" in done.stdout, done.stdout
-    assert re.search("ERROR: the suite did not run in one process.*: test_moves.py\n", done.stdout), done.stdout
-    done = checkout.run("--mesh-mode=mirror", "test_marked.py", "test_moves.py")
+    assert re.search("ERROR: the suite did not run in one process.*--mesh-include or --mesh-env.*mesh_local: "
+                     "test_moves.py\n", done.stdout), done.stdout
+    done = checkout.run(*words, "test_marked.py", "test_moves.py")
     assert done.returncode == 0 and "0 ran on the mesh, 2 here" in done.stdout, done.stdout
 
 
@@ -184,7 +187,7 @@ def test_without_local_runs(node: Node, caller: Caller, tmp_path: Path, port: in
     assert done.returncode == 1 and outcome in done.stdout and words in done.stdout, done.stdout
 
 
-def test_a_local_skip_for_another_reason_warns(node: Node, caller: Caller, tmp_path: Path) -> None:
+def test_a_local_skip_for_another_reason_is_noted(node: Node, caller: Caller, tmp_path: Path) -> None:
     tests = ("import pytest, socket\nSEEN = []\n"
              "def test_first(): SEEN.append(socket.socket().connect_ex(('127.0.0.1', 0)))\n"
              "def test_other(): pytest.skip('late' if SEEN else 'early')\n"
@@ -193,7 +196,7 @@ def test_a_local_skip_for_another_reason_warns(node: Node, caller: Caller, tmp_p
              "def test_folder(): pytest.skip('nothing in ' + ('/tmp/pytest-0/a' if SEEN else '/var/a'))\n"
              "def test_bare(): pytest.skip()\n")
     done = Checkout(caller, node, tmp_path, {"test_it.py": tests}).compare()
-    assert re.search(r"warning: .* another reason, .* mesh_local: test_it.py::test_other\n", done.stdout), done.stdout
+    assert re.search(r"mesh: the.* another reason, .* mesh_local: test_it.py::test_other\n", done.stdout), done.stdout
 
 
 @pytest.mark.parametrize("files, fixture", [

@@ -128,17 +128,47 @@ def test_a_needed_package_that_cannot_be_reproduced(node, tmp_path):
     check_fallback(caller, node, folder, "the tests need speedup, which cannot be reproduced")
 
 
-def test_no_node_has_the_python(caller, node, tmp_path):
-    pose = "import sys\n\nif 'testmesh.plugin.run' in sys.modules:\n" \
-           "    sys.modules['testmesh.plugin.run'].PYTHON = '3.30'\n"
-    folder = write(tmp_path, {**SKIPPED, "test_a.py": FINE, "conftest.py": pose})
-    check_fallback(caller, node, folder, "no node has Python 3.30")
+POSES = {"Python 3.30": "import sys\n\nif 'testmesh.plugin.run' in sys.modules:\n"
+                        "    sys.modules['testmesh.plugin.run'].PYTHON = '3.30'\n",
+         "a free-threaded Python": "import sysconfig\n\nsysconfig.get_config_vars()['Py_GIL_DISABLED'] = 1\n"}
 
 
-def test_no_node_has_a_free_threaded_python(caller: Caller, node: Node, tmp_path: Path) -> None:
-    pose = "import sysconfig\n\nsysconfig.get_config_vars()['Py_GIL_DISABLED'] = 1\n"
-    folder = write(tmp_path, {**SKIPPED, "test_a.py": FINE, "conftest.py": pose})
-    check_fallback(caller, node, folder, "no node has a free-threaded Python")
+@pytest.mark.parametrize("python", POSES)
+def test_the_run_is_local_if_no_node_has_the_python(caller: Caller, node: Node, tmp_path: Path, python: str) -> None:
+    red_here = f"def test_red():\n    assert not __file__.startswith({str(tmp_path)!r})\n"
+    folder = write(tmp_path, {**SKIPPED, "test_a.py": FINE + red_here, "conftest.py": POSES[python]})
+    done = caller.run(folder, "-q", f"--mesh={node.address}")
+    assert done.returncode == 1 and "\n1 failed, 1 passed, 1 skipped in " in done.stdout, done
+    assert re.findall("^mesh: (.*)", done.stdout, re.M) == [f"the tests run here, because no node has {python}"]
+    done = caller.run(folder, f"--mesh={node.address}", "--mesh-no-local")
+    assert done.returncode == 4 and f"no node has {python}, and the tests cannot run here" in done.stderr, done
+    write(folder, {"requirements.txt": "six\n", "test_a.py": "import six\n" + FINE})
+    check_fallback(caller, node, folder, "six cannot be imported here")
+
+
+def test_a_package_that_cannot_be_reproduced_does_not_change_the_python(node: Node, tmp_path: Path) -> None:
+    caller = Caller(tmp_path / "venv")
+    caller.add_editable("speedup", tmp_path / "speedup", {"speedup.py": "", "_speedup_editable_loader.py": ""})
+    folder = write(tmp_path / "project", {"test_a.py": "import speedup\n" + FINE, "conftest.py": POSES["Python 3.30"]})
+    done = caller.run(folder, f"--mesh={node.address}")
+    assert done.returncode == 0 and "the tests run here, because no node has Python 3.30" in done.stdout, done
+
+
+@pytest.mark.parametrize("words", [["--mesh-mode=mirror"], ["--mesh-mode=detect"], ["--mesh-lenient"]], ids=str)
+def test_every_module_skips_itself(caller: Caller, node: Node, tmp_path: Path, words: list[str]) -> None:
+    folder = write(tmp_path, {**SKIPPED, "test_1.py": SKIPPED["test_0.py"] + FINE})
+    done = caller.run(folder, f"--mesh={node.address}", *words)
+    assert done.returncode == caller.run(folder).returncode == 5 and " 2 skipped in " in done.stdout, done
+
+
+@pytest.mark.parametrize("test, code", [(FINE, 4), (FINE + "    assert False\n", 1)], ids=["passed", "failed"])
+def test_a_repaired_set_up_is_never_green(caller: Caller, node: Node, tmp_path: Path, test: str, code: int) -> None:
+    folder = write(tmp_path, {"requirements.txt": "six==99.0\n", "test_a.py": "import six\n" + test})
+    done = caller.run(folder, f"--mesh={node.address}", "--mesh-lenient")
+    assert done.returncode == code and f" 1 {'failed' if code == 1 else 'passed'} in " in done.stdout, done
+    evaluation = re.findall(r"mesh: evaluation (\w+) took", done.stdout)[0]
+    project, = node.get(f"/evaluation/{evaluation}").json()["projects"].values()
+    assert f"mesh: {'ERROR: ' * (code == 4)}{project['repair']}\n" in done.stdout, done
 
 
 def test_another_implementation_is_not_replaced_in_silence(caller: Caller, node: Node, tmp_path: Path) -> None:

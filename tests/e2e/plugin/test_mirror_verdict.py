@@ -74,12 +74,12 @@ def db():
         yield file
 """).run("4 passed")
     assert (suite.home / "shop.db").read_text().split() == ["migrated", "test_a", "test_b"]
-    assert "0 ran on the mesh, 4 here" in text and "~/shop.db is missing" in text and "warning" not in text
+    assert "0 ran on the mesh, 4 here" in text and "~/shop.db is missing" in text and "only on the mesh" not in text
 
 
 def test_a_lone_skip_counts_here_and_is_listed(suite: Suite) -> None:
     text = suite.write(test_a=GOOD + "def test_skip(): pytest.skip()\n").run("1 passed, 1 skipped")
-    assert "attention" not in suite.listed()[0] and "because" not in text and "warning" not in text
+    assert "attention" not in suite.listed()[0] and "because" not in text and "only on the mesh" not in text
     text = suite.write(test_a=f"""
 def test_looks(): shutil.which('stamp-tool')
 def test_red_once():
@@ -130,7 +130,7 @@ def test_neighbours_are_imported_in_the_callers_order(suite: Suite) -> None:
                 test_local=seen + "pytestmark = pytest.mark.mesh_local\n" + GOOD,
                 test_secret="os.environ['COUNTRY']\n" + seen + GOOD)
     words = ["-k", "test_it", *(f"test_{name}.py" for name in ("c", "secret", "b", "local", "a"))]
-    assert "warning" not in suite.run("1 passed, 4 deselected", *words, COUNTRY="CH")
+    assert "the suite reads" not in suite.run("1 passed, 4 deselected", *words, COUNTRY="CH")
     suite.run("1 failed, 4 deselected", *words, "--mesh-independent", COUNTRY="CH")
 
 

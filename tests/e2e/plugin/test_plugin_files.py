@@ -32,7 +32,6 @@ class Cause(NamedTuple):
     files: dict[str, str] = {}
     words: tuple[str, ...] = ()
     variables: dict[str, str] = {}
-    refusal: tuple[str, str] | None = None  # the node's code and text for a request in mirror mode
 
 
 CAUSES = {
@@ -50,7 +49,6 @@ CAUSES = {
     "variable": Cause("KEY is not set", {".env.example": "KEY=1\n", "conftest.py": "import os\nos.environ['KEY']\n"},
                       ("--of-conftest",)),
     "package": Cause("the tests need speedup", {"test_b.py": "import speedup\n"}),
-    "python": Cause("no node has this Python", refusal=("python-missing", "no node has this Python")),
 }
 
 
@@ -103,11 +101,7 @@ def test_no_fallback_sends_a_planted_secret(tmp_path, name, has_git):
         write(track(folder) if has_git else folder, dict.fromkeys((*STORES, "dump.sql"), f"KEY = '{SECRET}'\n"))
     (project / "shared").symlink_to("../lib/dump.sql")
 
-    def refuse(body: bytes) -> tuple[int, Any]:
-        code, text = cause.refusal if cause.refusal and b'"mirror": true' in body else ("unprocessable", "enough")
-        return 422, {"code": code, "title": text}
-
-    with mock_node(refuse) as tap:
+    with mock_node(lambda body: (422, {"code": "unprocessable", "title": "enough"})) as tap:
         done = caller.run(project, "-q", f"--mesh={tap.address}", *cause.words, **cause.variables)
     assert f"detect mode, because {cause.reason}" in done.stdout, done.stdout + done.stderr
     assert {"test_a.py", ".testmesh-outside/_/lib/shelf.py"} <= dict(tap.files()).keys()

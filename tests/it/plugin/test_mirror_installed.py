@@ -124,7 +124,7 @@ def test_installed_copies_of_ignored_files_stay_here(here: Machine) -> None:
     assert "src/shop/live.json, src/shop/secrets.py" in here.notes and here.packages.count_equal({}) == 0
     here.config.option.mesh_include = ["src/shop/live.json"]
     here.describe()
-    assert here.packages.withheld_files() == [FOLDER + "/site/shop/secrets.py"]
+    assert list(here.packages.withheld_files()) == [FOLDER + "/site/shop/secrets.py"]
 
 
 @pytest.mark.parametrize("is_loaded", [False, True])

@@ -8,17 +8,18 @@ a test that needs it.
 from __future__ import annotations
 
 import os
+import posixpath
 import sys
 import time
 from pathlib import Path
-from typing import Iterable
+from typing import Iterable, Iterator
 
 import pytest
 
 from testmesh.plugin import request, unignored
 from testmesh.plugin.declared import find_settings_folder, read_settings
 from testmesh.plugin.layout import OUTSIDE, Layout, local_name
-from testmesh.plugin.mirror import variables, withheld
+from testmesh.plugin.mirror import unsent, variables, withheld
 from testmesh.plugin.mirror.ignored import Folder
 from testmesh.plugin.mirror.loaded import LIBRARY, Loaded
 from testmesh.plugin.mirror.local import name_permission
@@ -108,46 +109,65 @@ class Files:
         self.environ = dict(os.environ)
         self.loaded = Loaded()
         self.added: set[Path] = set()  # the ignored files that are sent without --mesh-include
+        self.copies: dict[str, str] = {}  # as given to describe()
+        self.variables: list[str] = []  # the names of the withheld variables that the tests may need
 
-    def describe(self, remote: Remote, upload: Upload, modules: Iterable[str], copies: list[str],
+    def describe(self, remote: Remote, upload: Upload, modules: Iterable[str], copies: dict[str, str],
                  present: Iterable[str]) -> None:
         """Adds files and variables to the request. Call it after loaded.stop() and the last Layout.add_folder().
 
-        `modules` belong to packages that the mesh will lack, and `copies` are files withheld from uploaded packages.
-        `present` are paths and programs that this machine has and the mesh has lacked."""
-        layout = remote.layout
+        `modules` belong to packages that the mesh will lack, and `copies` has the originals of the files withheld from
+        uploaded packages. `present` are paths and programs that this machine has and the mesh has lacked."""
+        layout, self.copies = remote.layout, copies
         add_import_path(layout)
         self.added |= add_ignored(layout, self.loaded)
         self._list_additions(remote)
-        self._warn_of_settings(remote)
         upload.add_json("libraries.json", list_libraries(layout, self.loaded.files.union(map(str, self.added))))
         names = variables.withheld(self.environ, [*self._forward_variables(remote, upload), *remote.secrets])
-        self._warn_of_models(remote, names)
+        self.variables = [name for name in names if self._may_need(name)]
         outputs = withheld.list_outputs(self.config)
-        unsent, top = list_withheld(layout, outputs), Folder(layout.top)
+        files, checkout, top = list_withheld(layout, outputs), describe_checkout(layout, outputs), Folder(layout.top)
         upload.add_json("withheld.json", {
-            "variables": names, "local": name_permission(self.config), **describe_checkout(layout, outputs),
-            "files": unsent + copies, "empty": [each for name in unsent for each in withheld.list_empty(top, name)],
+            "variables": self.variables, "local": name_permission(self.config), **checkout,
+            "outer": list(filter(self._may_need, checkout.get("outer", ()))),
+            "files": list(filter(self._may_need, [*files, *copies])),
+            "empty": [each for name in files for each in withheld.list_empty(top, name)],
             "modules": sorted(modules), "present": sorted(present),
             "git": any(os.path.exists(folder / ".git") for folder in (layout.top, *layout.top.parents))})
 
-    def _warn_of_settings(self, remote: Remote) -> None:
-        """Warns of a conftest.py or settings file that is not sent. The mesh cannot notice that: it disregards the
-        files that pytest itself looks for."""
+    def _may_need(self, name: str) -> bool:
+        """Whether --mesh-unneeded names neither this variable or file, nor a folder above it."""
+        names = {name, local_name(self.copies.get(name, name))}
+        return not any((each + "/").startswith(posixpath.normpath(unneeded) + "/")
+                       for unneeded in self.config.option.mesh_unneeded for each in names)
+
+    def check_here(self, remote: Remote) -> None:
+        """Raises UsageError for the uses of withheld things that the mesh cannot notice. Call it after describe()."""
+        unsent.refuse(self.config, remote.layout, self._list_model_variables(), self._list_conftests(remote))
+
+    def check_uses(self, layout: Layout, uses: list[tuple[str, str]]) -> None:
+        """Raises UsageError if the mesh has noticed any. `uses` come from LocalRunner.take_warnings()."""
+        unsent.refuse(self.config, layout, [name for kind, name in uses if kind == "variable"],
+                      [self.copies.get(name, name) for kind, name in uses if kind != "variable"])
+
+    def _list_conftests(self, remote: Remote) -> Iterator[str]:
+        """Yields each conftest.py that pytest has loaded, that is not sent, and that applies to a sent file. The mesh
+        disregards the files that pytest itself looks for."""
         layout = remote.layout
         paths = [path for path in self.loaded.files if os.path.basename(path) == "conftest.py" and os.path.exists(path)]
-        names = Folder(layout.top).names([*paths, str(self.config.inipath or "")])
-        for name in sorted(names.difference(layout.files)):
-            remote.summary.warn(f"pytest reads {name}, which is not sent; --mesh-include {name} sends it")
+        for name in sorted(filter(self._may_need, Folder(layout.top).names(paths).difference(layout.files))):
+            if sent_below(layout, (layout.top / name).parent):
+                yield name
+            else:
+                remote.summary.notes.append(f"pytest reads {name}, which is not sent; --mesh-include {name} sends it")
 
-    def _warn_of_models(self, remote: Remote, names: list[str]) -> None:
-        """Warns of the withheld variables in `names` that a class of pydantic-settings reads."""
+    def _list_model_variables(self) -> list[str]:
+        """Returns the withheld variables that a class of pydantic-settings reads."""
         base = getattr(sys.modules.get("pydantic_settings"), "BaseSettings", None)
         if not isinstance(base, type):
-            return
+            return []
         stated = read_settings(find_settings_folder(self.config), "env")
-        for name in variables.read_by_models(base, [name for name in names if name not in stated]):
-            remote.summary.warn(f"the suite reads the variable {name}, which is not sent (--mesh-env {name} sends it)")
+        return list(variables.read_by_models(base, [name for name in self.variables if name not in stated]))
 
     def _list_additions(self, remote: Remote) -> None:
         cache = getattr(self.config, "cache", None)

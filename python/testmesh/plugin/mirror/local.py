@@ -101,23 +101,26 @@ class LocalRunner:
         self.skipped_here: set[str] = set()
         self.refusals: dict[int, str] = {}  # the error messages of the tests that must not run here, by their id()
 
-    def take_warnings(self) -> None:
-        """Separates the harness's messages from the warnings of the tests, before those are reported."""
+    def take_warnings(self) -> list[tuple[str, str]]:
+        """Separates the harness's messages from the warnings of the tests, before those are reported. Returns the kind
+        ("variable" or "file") and the name of each withheld thing that pytest's start-up has used."""
         warnings, summary = self.remote.results.warnings, self.remote.summary
+        uses = []
         for record in warnings:
             if record["category"] == REASON:
                 self.reasons[record.get("test", "")] = record["message"]
             elif record["category"] == MODULE:
                 self.modules.setdefault(record["module"], record["message"])
-            elif record["category"] == WARNING:
-                summary.warn(record["message"])
-            elif record["category"] == NOTE:
+            elif record["category"] == WARNING and record["path"]:
+                uses.append(record["path"].partition(" ")[::2])
+            elif record["category"] in (WARNING, NOTE):
                 summary.notes.append(record["message"])
         warnings[:] = [record for record in warnings if record["category"] not in (REASON, MODULE, WARNING, NOTE)]
         for project in self.remote.results.document.get("projects", {}).values():
             codes = project.get("note_codes") or [None] * len(project["notes"])
             project["note_codes"] = [code for code in codes if code != "left-to-caller"]
             project["notes"] = [note for note, code in zip(project["notes"], codes) if code != "left-to-caller"]
+        return uses
 
     def take_limits(self) -> None:
         """Moves the modules here that have failed at a limit of the node, and drops the errors that say so."""
@@ -230,25 +233,27 @@ class LocalRunner:
                     raise session.Interrupted(session.shouldstop)
         finally:
             self._sum_up(ran, seconds)
-            self._warn_of_moves(unmarked)
+            self._check_moves(unmarked)
 
     def _is_whole(self, item: pytest.Item) -> bool:
         return self._module_of(item) in self.modules
 
-    def _warn_of_moves(self, items: list[pytest.Item]) -> None:
-        """Warns if a suite that needs one process ran in two. `items` have run here without the marker."""
+    def _check_moves(self, items: list[pytest.Item]) -> None:
+        """Fails the run if a suite that needs one process ran in two. `items` have run here without the marker."""
         on_mesh = {nodeid.partition("::")[0] for nodeid in self.remote.replayed}
         moved = {item.nodeid.partition("::")[0] for item in items if item.nodeid not in self.skipped_here} - on_mesh
         if self.remote.wants_one_process and on_mesh and moved:
-            self.remote.summary.warn("the suite did not run in one process, because these modules ran here after the "
-                                     f"others; if their order does not matter, mark them {MARKER}: {join_names(moved)}")
+            self.remote.summary.faults.append(verdict.Fault(
+                "the suite did not run in one process, because these modules ran here after the others; send what "
+                "they need with --mesh-include or --mesh-env, or, if their order does not matter, mark them "
+                f"{MARKER}: {join_names(moved)}"))
 
     def _sum_up(self, ran: dict[str, set[str]], seconds: dict[str, float]) -> None:
         summary = self.remote.summary
         if unskipped := ran.pop(LONE, set()) - self.skipped_twice:
-            summary.warn("these tests skipped themselves only on the mesh, or here for another reason, and ran here "
-                         f"without their modules; if they need the other tests, mark the modules {MARKER}: "
-                         + join_names(unskipped))
+            summary.notes.append("these tests skipped themselves only on the mesh, or here for another reason, and ran "
+                                 "here without their modules; if they need the other tests, mark the modules "
+                                 f"{MARKER}: {join_names(unskipped)}")
         for reason, ids in ran.items():
             lines = summary.facts if reason == MARKED else summary.notes
             lines.append(f"ran here, because {reason}: {join_names(ids)}")

@@ -106,8 +106,10 @@ class Packages:
             *(itertools.accumulate(name.split("."), "{}.{}".format)
               for package in self.plan.left_out for name in package.modules))
 
-    def withheld_files(self) -> list[str]:
-        return [f"{FOLDER}/site/{name}" for contents in self.plan.sent.values() for name in contents.withheld]
+    def withheld_files(self) -> dict[str, str]:
+        """The ignored originals of the files that uploaded packages lack, by the names of those files on the mesh."""
+        return {f"{FOLDER}/site/{name}": original for contents in self.plan.sent.values()
+                for name, original in contents.withheld.items()}
 
     def check(self, document: Record) -> None:
         """Raises NewPlan if the mesh has rejected further packages, and another error if the evaluation has no

@@ -87,7 +87,8 @@ class Playback:
         node_down = roles.project_node_down(self.config, str(remote.layout.top))
         if not node_down.get_hookimpls():
             if outputs:
-                remote.summary.warn("no plugin of the project has pytest_testnodedown(), so workeroutput is ignored")
+                remote.summary.notes.append("no plugin of the project has pytest_testnodedown(), so workeroutput is "
+                                            "ignored")
             return
         covered, reported = sum(output.tests for output in outputs), sum(remote.replayed.values())
         skips = sum(each["outcome"] == "skipped" and each["test"] not in remote.replayed

@@ -7,7 +7,6 @@ reports the results. Then it runs here the tests that have no result. The hooks 
 from __future__ import annotations
 
 import math
-import sysconfig
 
 import pytest
 
@@ -23,7 +22,6 @@ from testmesh.plugin.mirror.rejected import Rejected
 from testmesh.plugin.mirror.tests import Tests
 from testmesh.plugin.mirror.totals import Totals
 from testmesh.plugin.mirror.upload import Upload
-from testmesh.plugin.mode import Fallback
 from testmesh.plugin.remote import Remote
 
 INTERRUPTED_CLEANUP_S = 0.3
@@ -61,7 +59,7 @@ class Mirror:
             if begun := local.parallel.cut_short(waits=False):
                 local.run(session, begun, self.tests.why_missing)
             raise
-        local.take_warnings()
+        self.files.check_uses(remote.layout, local.take_warnings())
         local.take_limits()
         if remote.results.document:
             remote.finish()
@@ -102,8 +100,7 @@ class Mirror:
                 present = set(local.missed.present)
                 if not self._describe(session, remote, upload, packages, present):
                     return
-                if sysconfig.get_config_var("Py_GIL_DISABLED"):  # a node would take the ordinary build of this version
-                    raise Fallback("no node has a free-threaded Python")
+                self.files.check_here(remote)
                 try:
                     document = remote.evaluate().document
                     if not (remote.was_stopped() and local.has_too_few_failures() and present != local.missed.present):
