@@ -1,15 +1,15 @@
 """Chooses the testmesh.ini that applies to a project, and reads the keys that describe.py needs.
 
-The file is parsed in C, which also checks most values (proto/base/settings.tbl) and notes unknown keys
-(runner/intake/given/ini_files.h). An invalid value is a note with its line, never a reason not to run. Only an
-instructor's upload is refused for it: see find_mistake()."""
+The file is parsed in C, which also finds unknown names (runner/intake/given/ini_files.h) and checks most values
+(proto/base/settings.tbl). A mistake is never a reason not to run, but it fails a project's own tests: see
+read_values(). An instructor's upload is refused for it: see find_mistake()."""
 import json
 import os
 import re
 from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_places import REPOSITORY, SLASH, find_linked_folder
-from describe_project import Project, abbreviate_list, read_once, strings
+from describe_project import FAILED, Project, abbreviate_list, read_once, strings
 from describe_reader import check_items, is_requirement
 from packaging.specifiers import InvalidSpecifier, SpecifierSet
 
@@ -101,7 +101,7 @@ def read_above(project: Project) -> Tuple[Dict[str, Row], Dict[str, Row]]:
     for up in project.lineage[len(project.ancestors):]:
         path = os.path.join(stored, os.path.relpath(os.path.join(project.root, up + NAME), project.repository))
         for file in (file for file in project.ini_files if file["path"] == path):
-            found, env = read_values(project, dict(file, path=up + NAME))
+            found, env = read_values(project, dict(file, path=up + NAME), is_above=True)
             ignored = [key for key in found if key != "services"]
             if ignored:
                 project.note("%s is above the linked folder, so these keys are ignored: %s" % (
@@ -133,23 +133,29 @@ def read_settings(project: Project) -> Settings:
     )
 
 
-def read_values(project: Project, file: Dict[str, Any]) -> Tuple[Dict[str, Row], Dict[str, Row]]:
-    """Returns the valid rows of [testmesh] and of [env], and adds a note for each invalid one.
+def read_values(project: Project, file: Dict[str, Any],
+                is_above: bool = False) -> Tuple[Dict[str, Row], Dict[str, Row]]:
+    """Returns the valid rows of [testmesh] and of [env]. Each mistake gets a note. It also fails the project, unless
+    the file is an instructor's or lies above a linked folder (`is_above`).
 
-    An instructor has seen the parser's notes at the upload, so they are not repeated. Such a file has invalid values
-    only if an earlier release has stored it.
+    An instructor has seen the parser's remarks at the upload, so they are not repeated. Such a file has mistakes only
+    if an earlier release has stored it.
     """
-    notes = [] if file["is_given"] else file["mistakes"] + file["notes"]
+    mistakes, notes = ([], []) if file["is_given"] else (list(file["mistakes"]), file["notes"])
     valid: Dict[str, Dict[str, Row]] = {"testmesh": {}, "env": {}}
     for section, rows in valid.items():
         for key, row in read_section(file["rows"], section).items():
-            why = check_value(row) if row.is_for_project else None  # The parser has a note on the others.
+            why = check_value(row) if row.is_for_project else None  # The parser has a remark on the others.
             if why:
-                notes.append("line %d: %s" % (row.line, why))
+                mistakes.append("line %d: %s" % (row.line, why))
             else:
                 rows[key] = row
-    for note in notes:
+    for note in mistakes + notes:
         project.note("%s%s %s" % ("the instructor's " if file["is_given"] else "", file["path"], note))
+    # The valid lines of such a row still apply, and the reader of the lists has a note on the others.
+    mistakes += ["line %d: %s" % (row.line, why) for row in valid["testmesh"].values() if (why := check_packages(row))]
+    if mistakes and not (file["is_given"] or is_above):
+        project.repair(FAILED, "%s %s" % (file["path"], mistakes[0]))
     return valid["testmesh"], valid["env"]
 
 

@@ -62,8 +62,10 @@ def send(node: Node, options: Any = None, **fields: dict[str, str]) -> Any:
     return json.loads(node.request("POST", "/evaluation?wait=60", body, {"Content-Type": kind}).body)
 
 
-def read_verdict(node: Node, document: Any) -> str:
-    return next(item["verdict"] for item in node.get_json("/evaluation")["items"] if item["id"] == document["id"])
+def show(node: Node, document: Any) -> tuple[int, str]:
+    done = subprocess.run([PROGRAM, "show", document["id"], f"--node={node.address}"], env=environment(),
+                          capture_output=True, text=True, check=False)
+    return done.returncode, done.stdout
 
 
 def test_in_a_project(node: Node) -> None:
@@ -119,10 +121,18 @@ def test_each_command_refuses_tests_with_a_slip(tmp_path: pathlib.Path) -> None:
             assert done.returncode == 4 and "line 1: unknown section [hiden]; did you mean" in done.stderr, done
 
 
-def test_a_students_slip_is_a_note(node: Node) -> None:
-    document = send(node, file={**PROJECT, "testmesh.ini": "[enw]\nA = 1\n"}, tests={"test_a.py": PASSES})
+@pytest.mark.parametrize("text", SLIPS)
+def test_a_slip_fails_a_projects_own_tests(node: Node, text: str) -> None:
+    document = send(node, file={"shop.py": "", "test_a.py": PASSES, "testmesh.ini": text})
     [project] = document["projects"].values()
-    assert (read_verdict(node, document), project["nota"]) == ("passed", 20)
+    code, report = show(node, document)
+    assert (code, project["nota"]) == (7, 20) and "testmesh.ini " + SLIPS[text] in report.splitlines()[0]
+
+
+def test_a_students_slip_is_a_note(node: Node) -> None:
+    document = send(node, file={"shop.py": "", "testmesh.ini": "[enw]\nA = 1\n"}, tests={"test_a.py": PASSES})
+    [project] = document["projects"].values()
+    assert (show(node, document)[0], project["nota"]) == (0, 20)
     assert project["notes"] == ["testmesh.ini line 1: unknown section [enw]; did you mean [env]?"]
 
 

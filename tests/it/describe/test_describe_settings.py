@@ -33,7 +33,7 @@ def settings(tmp_path: Path) -> Settings:
 def test_requirements(settings: Settings, line: str, value: str) -> None:
     got = settings(line % value)
     assert set(got["requirements"]["text"].split()) == {"six==1.17.0"}
-    assert got["notes"] == []
+    assert got["notes"] == [] and "repair" not in got
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-be"])
@@ -79,7 +79,13 @@ def test_install(settings: Settings, value: str, is_editable: bool) -> None:
     ("[testmesh]\ninstall = wheel", "line 2: install = wheel is not valid; write editable"),
     ("dist = no\nDist = load", "line 2: dist is set again, and only the last value counts")])
 def test_what_is_not_understood_is_named(settings: Settings, text: str, note: str) -> None:
-    assert settings(text)["notes"] == ["testmesh.ini " + note]
+    got = settings(text)
+    assert got["notes"] == ["testmesh.ini " + note]
+    assert got.get("repair", {}).get("text") == (None if "set again" in note else "testmesh.ini " + note)
+
+
+def test_an_invalid_constraint_fails_the_project(settings: Settings) -> None:
+    assert "line 1: constraints has an invalid requirement" in settings("constraints = six=1.17")["repair"]["text"]
 
 
 def test_a_value_whose_meaning_has_changed_gets_a_note_without_it(settings: Settings) -> None:
@@ -106,7 +112,7 @@ def test_the_file_may_be_a_link(tmp_path: Path) -> None:
 def test_stored_tests_with_an_invalid_value_still_run(tmp_path: Path) -> None:
     (tmp_path / "testmesh.ini").write_text("install = wheel\ncolour = red\ndependencies = six\n")
     got = describing.describe(str(tmp_path), is_given=True)
-    assert (got["refusal"], got["requirements"]["text"]) == (None, "six\n")
+    assert (got["refusal"], got["requirements"]["text"]) == (None, "six\n") and "repair" not in got
     assert got["notes"] == ["the instructor's testmesh.ini line 1: install = wheel is not valid; write editable"]
 
 
@@ -116,8 +122,9 @@ def test_stored_tests_with_an_invalid_value_still_run(tmp_path: Path) -> None:
     ("conceal = no\nscale = all", "instructor's tests: conceal, scale"),
     ("[env]\nDIST = el9\ndist = no", "3: dist is in [env], so it is a variable; the setting belongs in [testmesh]")])
 def test_lines_without_the_expected_effect_have_one_note(settings: Settings, text: str, ending: str) -> None:
-    (note,) = settings(text)["notes"]
-    assert note.endswith(ending)
+    got = settings(text)
+    (note,) = got["notes"]
+    assert note.endswith(ending) and "repair" not in got
 
 
 @pytest.mark.parametrize("item", ["six=>1", "six==latest", "six 1.17", "six>=", "six (^1)", "six, idna", "six,",
