@@ -215,7 +215,8 @@ void notes_put_repairs(const struct result *result, struct buf *out)
         const struct result_counts *counts = &project->counts;
         if (project->repair == NULL)
             continue;
-        buf_puts(out, counts->passed > 0 && counts->failed + counts->errors == 0 ? "The tests passed, but " : "");
+        if (counts->passed > 0 && counts->failed + counts->errors == 0)
+            buf_puts(out, "The tests passed, but ");
         text_safe(project->label, NAME_SHOWN, out);
         buf_puts(out, " could not be set up as declared: ");
         text_safe(project->repair, SIZE_MAX, out);

@@ -48,11 +48,11 @@ struct result_project {
     double mark;           /* the adjusted mark or the total; below 0: neither */
     bool is_unsupported;   /* it is ungraded because the mesh cannot install something */
     bool is_ungraded;      /* the instructor's tests could not grade it, so it has no mark */
+    bool has_no_tests;     /* by its verdict */
     double points, earned; /* for tests in another grader's format; otherwise 0 */
     double time_s;
     char *note;                  /* the node's main message about the project, or "" */
-    const char *repair;          /* why it was not set up as declared, or NULL; the result owns it */
-    bool has_no_tests;           /* by its verdict */
+    const char *repair;          /* why it was not set up as declared, or NULL; in `json` */
     char **notes;                /* further observations, for example on its requirements */
     enum message *note_messages; /* of each note */
     size_t note_count;

@@ -24,6 +24,8 @@ struct doc_choices {
     /* The error with today's packages that made testmesh choose `as_of`. NULL if a user gave the
      * date. */
     const char *todays_error;
+    const char
+        *python_date; /* the date that has chosen the Python, but not the packages; or NULL */
     /* Preparation queries the project's tools, such as tox. This has the keys of the queries that
      * failed, one on each line, or is NULL. */
     const char *unanswered;

@@ -24,15 +24,15 @@ struct doc;
 struct doc_plan;
 
 struct doc_set {
-    uint64_t list;        /* a hash of all that decides the versions, besides the index */
-    uint64_t id;          /* doc_set_id() */
-    uint64_t chosen_ms;   /* by its node's wall clock; a wrong clock only causes more work */
-    const char *versions; /* NAME==VERSION on each line; at most DOC_VERSIONS_MAX bytes */
-    const char *left_out; /* as in struct doc_plan */
-    const char *lost;     /* the inherited versions that the index no longer has; or NULL */
-    const char *older;    /* notes on older wheels, a line each; or NULL */
+    uint64_t list;          /* a hash of all that decides the versions, besides the index */
+    uint64_t id;            /* doc_set_id() */
+    uint64_t chosen_ms;     /* by its node's wall clock; a wrong clock only causes more work */
+    const char *versions;   /* NAME==VERSION on each line; at most DOC_VERSIONS_MAX bytes */
+    const char *left_out;   /* as in struct doc_plan */
+    const char *lost;       /* the inherited versions that the index no longer has; or NULL */
+    const char *older;      /* notes on older wheels, a line each; or NULL */
     struct repaired repair; /* as in struct env */
-    bool is_aged;         /* as in struct env; it is not inherited */
+    bool is_aged;           /* as in struct env; it is not inherited */
 };
 
 struct doc_use {

@@ -7,8 +7,8 @@
 #include "node/doc/field.h"
 
 /* table_common.c */
-extern const struct field_table ballot_table, doc_fault_table, repaired_table, doc_lacks_table, doc_ignored_table,
-    doc_choices_table, doc_base_table, doc_set_table;
+extern const struct field_table ballot_table, doc_fault_table, repaired_table, doc_lacks_table,
+    doc_ignored_table, doc_choices_table, doc_base_table, doc_set_table;
 
 /* table_grading.c */
 extern const struct field_table doc_grading_table;

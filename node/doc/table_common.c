@@ -74,6 +74,7 @@ static const struct field doc_choices_rows[] = {
     {"tox_failure", FIELD_TEXT(tox_failure, DOC_TEXT_MAX)},
     {"as_of", FIELD_TEXT(as_of, DOC_TEXT_MAX)},
     {"todays_error", FIELD_TEXT(todays_error, DOC_TEXT_MAX)},
+    {"python_date", FIELD_TEXT(python_date, DOC_TEXT_MAX)},
     {"unanswered", FIELD_TEXT(unanswered, DOC_TEXT_MAX)},
 };
 FIELD_TABLE(doc_choices);

@@ -290,7 +290,7 @@ static void add_repair(const struct project *project, const struct prepared *pre
     const struct doc_choices *choices = &plan->recipe.choices;
     const struct describe *describe = &prepared->describe;
     struct doc_project source;
-    if (!req || doc_has_given_tests(req) || req->options.is_mirror)
+    if (!req || doc_has_given_tests(req))
         return;
     doc_project(doc, project->p, &source);
     if (choices->as_of && choices->todays_error) {

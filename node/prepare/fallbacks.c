@@ -26,7 +26,7 @@ static bool is_by(const struct setup_trial *trial, size_t row)
 
 static bool is_retry(const struct setup_trial *trial)
 {
-    return trial->fallback && trial->fallback->keep == KEEP_MORE_IMPORTS;
+    return trial->fallback && trial->fallback->keep >= KEEP_MORE_IMPORTS;
 }
 
 struct setup_trial *fallback_find_retry(struct setup_trial *trial)
@@ -227,6 +227,30 @@ static bool try_commit_date(const struct setup_search *search, struct setup *nex
            !report->imports.is_syntax_error;
 }
 
+static unsigned find_minor(const struct setup_trial *trial)
+{
+    const char *python = trial->setup.python ? trial->setup.python : trial->report.described_python;
+    return python ? doc_python_minor(python) : 0;
+}
+
+/* Older packages are a repair, whereas the Python is the choice of testmesh. */
+static bool try_todays_packages(const struct setup_search *search, struct setup *next)
+{
+    const struct setup_trial *trial = search->current;
+    const struct setup_trial *retry = fallback_find_retry(search->current);
+    if (!retry || !is_by(retry, FALLBACK_commit_date) || !trial->report.imports.is_counted ||
+        !may_retry(search, FALLBACK_todays_packages) ||
+        find_minor(trial) == find_minor(retry->base))
+        return false;
+    next->is_date_for_python = true;
+    next->todays_error = NULL;
+    next->python_note = format(search,
+                               "a Python of the commit's time is used, because most test modules "
+                               "cannot be imported with 3.%u; --python chooses another",
+                               find_minor(retry->base));
+    return true;
+}
+
 const struct fallback fallbacks[FALLBACK_COUNT] = {
 #define FALLBACK(name, start, keep, ...) {SETUP_TRY_##start, KEEP_##keep, try_##name},
 #include "node/prepare/fallbacks.tbl"
@@ -256,7 +280,7 @@ static void explain_python_and_date(const struct setup_search *self, setup_note_
     owned_buf text = BUF_INIT;
     for (const struct setup_trial *each = self->latest; each; each = each->earlier)
         if (each->rejection && each->base == trial && !is_by(each, FALLBACK_unpinned) &&
-            (has_kept_retry || count == 0))
+            !is_by(each, FALLBACK_todays_packages) && (has_kept_retry || count == 0))
             rejected[count++] = each;
     if (trial->setup.python_note && !has_kept_retry)
         note(arg, MESSAGE_NONE, trial->setup.python_note);

@@ -6,14 +6,15 @@
 
 /* The condition for keeping a trial instead of its base. docs/generate.py reads the comments. */
 enum fallback_keep {
-    KEEP_ALWAYS,        /* always */
-    KEEP_MORE_PACKAGES, /* if fewer packages are missing */
-    KEEP_MORE_IMPORTS,  /* if more test modules can be imported */
+    KEEP_ALWAYS,          /* always */
+    KEEP_MORE_PACKAGES,   /* if fewer packages are missing */
+    KEEP_MORE_IMPORTS,    /* if more test modules can be imported */
+    KEEP_AS_MANY_IMPORTS, /* if as many test modules can be imported */
 };
 
 struct fallback {
     enum setup_move start;   /* SETUP_TRY_ANEW begins with the longest list again */
-    enum fallback_keep keep; /* A fallback with KEEP_MORE_IMPORTS is called a *retry*. */
+    enum fallback_keep keep; /* A fallback that is kept by its imports is called a *retry*. */
     /* Changes `next`, and returns whether the fallback applies to the current trial. */
     bool (*propose)(const struct setup_search *search, struct setup *next);
 };

@@ -576,6 +576,7 @@ struct doc_choices prepare_choices(const struct prepared *self)
                                 .tox_failure = setup->tox_note,
                                 .as_of = self->recipe.packages.as_of,
                                 .todays_error = setup->todays_error,
+                                .python_date = setup->is_date_for_python ? setup->date : NULL,
                                 .unanswered = self->work->answers.unanswered.data};
 }
 

@@ -37,6 +37,9 @@ void setup_bind(struct setup_search *self, const char *python, const struct doc_
     if (choices->as_of && choices->todays_error && setting_read_date(choices->as_of, date)) {
         setup->date = arena_text(self->arena, date, sizeof date);
         setup->todays_error = arena_text(self->arena, choices->todays_error, DOC_TEXT_MAX);
+    } else if (choices->python_date && setting_read_date(choices->python_date, date)) {
+        setup->date = arena_text(self->arena, date, sizeof date);
+        setup->is_date_for_python = true;
     }
 }
 
@@ -55,6 +58,7 @@ static bool was_tried(const struct setup_search *self, const struct setup *next)
             tried->is_python_fixed == next->is_python_fixed &&
             tried->unfit_python == next->unfit_python &&
             doc_choice_is_equal(tried->date, next->date) && tried->list == next->list &&
+            tried->is_date_for_python == next->is_date_for_python &&
             tried->is_without_tox == next->is_without_tox &&
             tried->keeps_omissions == next->keeps_omissions &&
             doc_choice_is_equal(tried->lost_pins, next->lost_pins))
@@ -114,7 +118,8 @@ enum setup_move setup_next(struct setup_search *self)
     if (report->failure == SETUP_MESH_FAULT)
         return SETUP_FAIL;
     if (retry && report->imports.is_counted &&
-        report->imports.imported <= retry->base->report.imports.imported)
+        report->imports.imported <
+            retry->base->report.imports.imported + (retry->fallback->keep == KEEP_MORE_IMPORTS))
         return reject(self, retry, report->imports.error);
     if (fall_back(self))
         return self->current->fallback->start;

@@ -7,11 +7,12 @@
 
 /* Zeroed, it takes the project as describe.py finds it. */
 struct setup {
-    const char *python;    /* "3.12" or "3.12.1", in place of the described version; or NULL */
-    bool is_python_fixed;  /* neither wheels nor missing packages replace `python` */
-    unsigned unfit_python; /* if the project only prefers 3.N, it gets the default; or 0 */
-    const char *date;      /* of the packages, unless a user has named one; or NULL */
-    enum list_kind list;   /* the longest list to install */
+    const char *python;      /* "3.12" or "3.12.1", in place of the described version; or NULL */
+    bool is_python_fixed;    /* neither wheels nor missing packages replace `python` */
+    unsigned unfit_python;   /* if the project only prefers 3.N, it gets the default; or 0 */
+    const char *date;        /* of the packages, unless a user has named one; or NULL */
+    bool is_date_for_python; /* the date chooses only the Python, and the packages are today's */
+    enum list_kind list;     /* the longest list to install */
     bool is_without_tox;
     const char *lost_pins; /* inherited versions to do without, with commas; or NULL */
     bool keeps_omissions;  /* of an inherited set, so that the installer names a lost pin */
@@ -106,10 +107,10 @@ enum setup_move {
     SETUP_FAIL,
 };
 
-/* Says whether any trial had the packages of the commit's date. */
+/* Says whether the packages of the commit's date are in use, or did not help. */
 static inline bool setup_has_tried_date(const struct setup_search *self)
 {
-    return self->latest->setup.date != NULL;
+    return self->latest->setup.date != NULL && !self->current->setup.is_date_for_python;
 }
 
 #endif

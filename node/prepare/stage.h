@@ -79,8 +79,8 @@ void stage_note(struct prepare_work *work, char *text_owned);
 /* The same for a note that programs act on. */
 void stage_note_as(struct prepare_work *work, enum message message, char *text_owned);
 
-/* Records that the tests will not run as the project declares. The first of the gravest kind counts.
- * `text_owned` is as in struct repaired. */
+/* Records that the tests will not run as the project declares. The first of the gravest kind
+ * counts. `text_owned` is as in struct repaired. */
 void stage_repair(struct prepare_work *work, enum repair_kind kind, char *text_owned);
 
 /* Called after a build for this Python has failed; NULL is the first. If this node lacks a

@@ -63,6 +63,8 @@ static void put_date(const struct prepare_work *work, struct buf *out)
         buf_printf(out, "--as-of=%s\n", date);
     if (!date || named)
         return;
+    if (setup->is_date_for_python)
+        buf_puts(out, "--date-for-python\n");
     size_t count = 0;
     const struct python *local = env_store_pythons(work->host->config.envs, &count);
     if (setup->is_python_fixed)

@@ -15,13 +15,12 @@
 #include <inttypes.h>
 #include <string.h>
 
-static bool is_needed(const struct recipe_build *build) { return build->is_explicit || build->makes; }
-
 /* Whoever asked for all or nothing, or for what the cluster failed to do, has nothing. */
 static bool is_fatal(const struct prepare_work *work, enum blame blame)
 {
     const struct recipe *recipe = &work->self.recipe;
-    return (is_needed(&recipe->build) && work->req->options.has_strict_verdicts) ||
+    bool is_needed = recipe->build.is_explicit || recipe->build.makes;
+    return (is_needed && work->req->options.has_strict_verdicts) ||
            (recipe->build.is_explicit && (recipe->packages.needs_all || blame == BLAME_CLUSTER));
 }
 
@@ -35,10 +34,12 @@ static enum stage_result fail(struct prepare_work *work, enum blame blame, const
         owned_mem char *text = mem_printf("installing the project: %s", words);
         return stage_fail_modules(work, blame, text);
     }
-    char *note = mem_printf("the project could not be built, and its tests are run without %s: %.600s",
-                            makes ? makes : "the build", words);
+    char *note =
+        mem_printf("the project could not be built, and its tests are run without %s: %.600s",
+                   makes ? makes : "the build", words);
     bool is_ours = blame == BLAME_CLUSTER || work->self.lacks_tools;
-    if (is_needed(&work->self.recipe.build))
+    if (work->self.recipe.build.is_explicit ||
+        (makes && !work->self.describe.build_makes_only_version))
         stage_repair(work, is_ours ? REPAIR_INCOMPLETE : REPAIR_FAILED,
                      mem_printf("%s; --fail-under 100 accepts a run without the build", note));
     stage_note_as(work, MESSAGE_FAILED_BUILD, note);

@@ -629,8 +629,9 @@ static void note_unmet_python(struct prepare_work *work, const struct env *env, 
 static enum stage_result refuse_namesake(struct prepare_work *work, const struct describe_row *row)
 {
     owned_mem char *why = mem_printf("%s: %s", row->place, row->words);
-    stage_note_as(work, MESSAGE_UNSUPPORTED,
-                  mem_printf("another package needs %s, and would get its public namesake", row->name));
+    stage_note_as(
+        work, MESSAGE_UNSUPPORTED,
+        mem_printf("another package needs %s, and would get its public namesake", row->name));
     return stage_fail_modules(work, BLAME_PROJECT, why);
 }
 

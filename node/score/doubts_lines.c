@@ -120,8 +120,8 @@ static void check_hidden(struct doubts *self)
         hide_whole_modules(self->summary, hidings);
 }
 
-/* Turns the upload's remarks on testmesh.ini into warnings. A mistyped key or section may have been
- * meant to hide a test, or to give it points. */
+/* Turns the upload's remarks on testmesh.ini into warnings. They name repeated keys, and in stored
+ * results also mistyped ones, which may have been meant to hide a test or to give it points. */
 static void check_unknown_keys(struct doubts *self)
 {
     const struct doc_req *req = self->doc->req;

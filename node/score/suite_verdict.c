@@ -28,7 +28,8 @@ enum suite_verdict suite_verdict_of_project(const struct doc_req *req,
         return SUITE_INCOMPLETE;
     if (project->outcome == OUTCOME_CANCELLED)
         return SUITE_CANCELLED;
-    bool has_tests = summary_good(tally) + tally->skipped + tally->xfailed > project->skipped_modules;
+    bool has_tests =
+        summary_good(tally) + tally->skipped + tally->xfailed > project->skipped_modules;
     return has_tests ? SUITE_PASSED : SUITE_NO_TESTS;
 }
 

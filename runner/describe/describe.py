@@ -54,6 +54,7 @@
      "src_layout": bool, "editable": bool,
      "build": {"requires": {"text", "rows"}, "backend": str, "path": [str],    how it is built (PEP 517)
                "is_declared": bool, it is built even if its tests do not seem to need that
+               "makes_only_version": true,      optional
                "makes": str|null},  what its tests need and only its build makes, in words
      "manage": str|null,            a manage.py whose `collectstatic` its tests need
      "questions": [{…}],            still open, see describe_questions.py; until then the rest is provisional

@@ -65,16 +65,23 @@ def find_build(project: Project, may_require: bool, is_as_author: bool = False) 
     checked = check_items(requires, "pyproject.toml [build-system] requires", project.notes, project.locate_item)
     return {"requires": checked, "backend": backend, "path": path,
             "is_declared": is_as_author and has_build and is_package,
-            "makes": made_by_build(project) if may_require and has_build else None}
+            **(made_by_build(project) if may_require and has_build else {"makes": None})}
 
 
-def made_by_build(project: Project) -> Optional[str]:
-    """Names, for a message, something that only the build produces: a missing module, or the output of a custom step.
-    Returns None if there is nothing."""
+def made_by_build(project: Project) -> Dict[str, Any]:
+    """Returns "makes", which names something that only the build produces: a missing module, or the output of a custom
+    step. It is None if there is nothing. With "makes_only_version", tests that pass do not need the build."""
     try:
-        return next(missing_modules(project), None) or find_custom_step(project)
+        version = None
+        for name, file in missing_modules(project):
+            phrase = "the module %s, which %s imports" % (name, file)
+            if "version" not in name.rpartition(".")[2]:
+                return {"makes": phrase}
+            version = version or phrase
+        step = find_custom_step(project)
+        return {"makes": version, "makes_only_version": True} if version and not step else {"makes": version or step}
     except INPUT_ERRORS:
-        return None
+        return {"makes": None}
 
 
 def find_custom_step(project: Project) -> Optional[str]:
@@ -164,8 +171,8 @@ def imports_of(tree: ast.AST) -> Iterator[Tuple[int, str, List[str]]]:
             yield node.level, node.module or "", [alias.name for alias in node.names]
 
 
-def missing_modules(project: Project) -> Iterator[str]:
-    """Yields a phrase for each import of a project module that has no file."""
+def missing_modules(project: Project) -> Iterator[Tuple[str, str]]:
+    """Yields the name and the importing file for each import of a project module that has no file."""
     index = ModuleIndex(project)
     for file in list_sources(project):
         folders = file.split("/")[:-1]
@@ -184,4 +191,4 @@ def missing_modules(project: Project) -> Iterator[str]:
             lacking = [part for part in wanted
                        if path and index.is_folder(path) and not index.can_import(path, part, file)]
             if path is None or lacking:
-                yield "the module %s%s, which %s imports" % ("." * dots, ".".join(parts + lacking[:1]), file)
+                yield "." * dots + ".".join(parts + lacking[:1]), file

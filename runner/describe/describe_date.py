@@ -27,7 +27,7 @@ def find_date(project: Project, ini_value: Optional[str], request: Request) -> D
     day = request.as_of or (None if request.given else ini_value)
     if not day or day == "none":
         return Date(None, not day, sorted(request.versions, key=lambda version: rank_youth(request, version)))
-    if day < OLDEST_PYTEST_DAY:
+    if day < OLDEST_PYTEST_DAY and not request.is_date_for_python:
         project.note("the pytest of %s is too old for testmesh; a version from 6.2.5 on is used, which old packages "
                      "and conftest.py files may not support" % day)
     return Date(day, False, order_pythons(request, day))

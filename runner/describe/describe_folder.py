@@ -147,7 +147,7 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
         run["has_fixed_packages"] = True
     plain = in_plain_form(owner, lists, asked.given)
     if not asked.given:
-        mark_declared(project, lists, plain, tox)
+        mark_declared(project, owner, lists, plain, tox)
     pinned = find_pinned(project, plain.full, run)
     unsupported = asked.is_as_author and \
         find_unsupported(owner, plain.full or plain.basic, (lists.full or lists.basic).rows)
@@ -191,8 +191,9 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
         source=source, tests=tests, lists=plain, is_locked=bool((lists.full or lists.basic).list_locks()),
         python=python._replace(is_wish=python.is_wish and not (tox and python.version),
                                others=choose_other_pythons(asked, python, ci) if follows_wheels else ()),
-        date=date, tox=tox.name if tox else None, run=run if any(run.values()) else {}, services=services.wanted,
+        date=date._replace(day=None, is_open=True) if asked.is_date_for_python else date,
+        tox=tox.name if tox else None, run=run if any(run.values()) else {}, services=services.wanted,
         settings=quote_settings(project, testmesh, asked.given), questions=list(project.questions.values()),
         refusal=None if project.questions else refusal, notes=project.notes, facts=project.facts, pinned=pinned,
         workflow_pythons=ci.all_pythons if ci and not tox and not asked.python else (),
-        repair=project.gravest_repair)
+        repair=project.repairs.get("repair"))

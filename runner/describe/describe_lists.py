@@ -78,8 +78,8 @@ def add_versions(project: Project, lists: Lists, testmesh: Settings, python: str
 
 
 def in_plain_form(project: Project, lists: Lists, has_given_tests: bool) -> Lists:
-    """Returns the lists as an installer may see them. A rejected row outside of the basic list costs only a note, unless
-    it names an index."""
+    """Returns the lists as an installer may see them. A rejected row outside of the basic list costs only a note,
+    unless it names an index."""
     kept = ("offer",) if has_given_tests else ("offer", "index")
     title = partial(title_of, project)
 

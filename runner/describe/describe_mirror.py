@@ -69,7 +69,7 @@ def describe_mirror(top: str, request: Request, ini_files: List[Dict[str, Any]])
         "settings": quote_settings(project, testmesh, False),
         "refusal": unsuitable,
         "is_unsuitable": bool(unsuitable),
-        "notes": project.notes,
+        "notes": project.notes, **project.repairs,
         **listed,
     }
 

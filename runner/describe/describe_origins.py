@@ -23,6 +23,7 @@ SHA256 = re.compile(r"sha256:[0-9a-f]{64}")
 # Any address that is not the public index's, or an escape that could hide one.
 MAY_HAVE_INDEX = re.compile(r"://(?!pypi\.org/|files\.pythonhosted\.org/packages/)|\\[uUx\s]")
 NO_HASH = "sha256:" + "0" * 64  # No file matches it.
+FOR_PUBLISHING = re.compile(r"https://(test|upload)\.pypi\.org/")
 RUST_BACKEND = re.compile(r"maturin|setuptools[-_]rust")
 
 
@@ -98,10 +99,10 @@ def bind_to_lock(project: Project, found: PackageList, locks: Set[str]) -> List[
 
 
 def is_dispensable(project: Project, url: str) -> bool:
-    """Whether the public index has the same packages as this one, or is asked before it. TestPyPI is for publishing."""
+    """Whether this index is only for publishing, is asked after the public one, or has the same packages."""
     return url.startswith(ALSO_PUBLIC) or any(
         index["url"] == url and (index.get("priority") == "supplemental" or
-                                 "//test.pypi.org/" in url and index.get("default") is not True)
+                                 FOR_PUBLISHING.match(url) and index.get("default") is not True)
         for _, index in declared_indexes(project))
 
 
@@ -116,8 +117,8 @@ def insist_on_indexes(project: Project, found: PackageList, locks: Set[str]) -> 
 
 
 def add_origins(project: Project, found: PackageList, locks: Set[str], has_given_tests: bool) -> None:
-    """Completes the list `found`, which is in plain form, and follows the `locks`. For a project's own tests, no package
-    of the node's index may replace a private one."""
+    """Completes the list `found`, which is in plain form, and follows the `locks`. For a project's own tests, no
+    package of the node's index may replace a private one."""
     locked = bind_to_lock(project, found, locks)
     urls = {offer["value"].rstrip("/") for offer in locked}
     found.rejected = [each for each in found.rejected

@@ -10,7 +10,7 @@ import glob
 import os
 import re
 import stat
-from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple, TypeVar
+from typing import Any, Callable, Dict, List, Optional, Sequence, Set, TypeVar
 
 from describe_document import document_text
 from describe_places import find_repository_top
@@ -72,7 +72,8 @@ class Project:
         self.lender = ""  # the prefix in `above` whose list of packages the project takes, if it has none
         self.notes: List[str] = []
         self.facts: List[str] = []  # like notes, but they cannot explain a result; the recipe shows them
-        self.gravest_repair: Tuple[int, str] = (0, "")
+        self.repairs: Dict[str, Any] = {}  # the description's key "repair", once there is one
+        self.includes: Dict[str, Set[str]] = {}  # the files that each list of packages has read with -r, -c or -e
         self.ini_files: List[Dict[str, Any]] = []  # every testmesh.ini of the upload, parsed (describe_settings.py)
         self.is_primary = False    # It is being described, and is no mere source of packages, as a local package is.
         self.is_as_author = False  # as in Request; set only for the folder that is described
@@ -118,8 +119,8 @@ class Project:
 
     def repair(self, kind: int, text: str) -> None:
         """Records that the tests will not run as the project declares. The first of the gravest kind counts."""
-        if kind > self.gravest_repair[0]:
-            self.gravest_repair = kind, text
+        if not self.repairs or kind > self.repairs["repair"]["kind"]:
+            self.repairs["repair"] = {"kind": kind, "text": text}
 
     def first(self, items: Sequence[Item], limit: int, what: str) -> List[Item]:
         """Returns at most `limit` items. If there are more, a note says so."""

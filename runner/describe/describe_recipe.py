@@ -33,3 +33,4 @@ def add_constraints(project: Project, settings: Settings, lists: List[PackageLis
         lines.put(list(parse_lines(items)), NAME + " constraints", NAME, has_numbers=True, into_constraints=True)
     for each in lists:
         each.constraints += tuple(lines.constraints)
+        each.flaw = each.flaw or next(iter(lines.flaws), None)

@@ -48,6 +48,7 @@ class Request(NamedTuple):
     absent_services: List[str]  # with `is_as_author`: those that the evaluation cannot start,
     variables: List[str]        # and the names of the request's variables and secrets
     lacks_setup: bool    # with `is_as_author`: the request has no set-up command, so a note may suggest one
+    is_date_for_python: bool  # `as_of` chooses only the Python
 
 
 def read_request(args: Sequence[str]) -> Request:
@@ -64,7 +65,8 @@ def read_request(args: Sequence[str]) -> Request:
                    "--mirror" in args, "".join(values("directory")),
                    "--as-author" in args and "--given" not in args, "--url" in args, "".join(values("folder")),
                    "".join(values("tags")).split(), parse_items(values("with")), "--has-arguments" in args,
-                   values("absent-service"), "".join(values("variables")).split(), "--lacks-setup" in args)
+                   values("absent-service"), "".join(values("variables")).split(), "--lacks-setup" in args,
+                   "--date-for-python" in args)
 
 
 def requested_python(request: Request, required: Optional[str]) -> str:

@@ -137,13 +137,12 @@ class PackageList:
         return {row.place.file for row in self.rows + self.constraints} & LOCK_FILES
 
 
-def place_rows(project: Project, rows: Sequence[Row], source: str, file: str = "", has_numbers: bool = False,
-               root: str = "") -> Rows:
+def place_rows(project: Project, rows: Sequence[Row], source: str, file: str = "", has_numbers: bool = False) -> Rows:
     """Returns the rows with their place and author. `source` is a setting of `file`, or the file itself. An empty
     setting gets a blank row, which keeps its author in the list."""
     file = file or source
     is_instructors = file in ORIGINS or is_given(project, file) or file == NAME and has_given_settings(project)
-    return tuple(replace(row, place=Place(source, row.place.number * has_numbers, file, is_instructors, root))
+    return tuple(replace(row, place=Place(source, row.place.number * has_numbers, file, is_instructors))
                  for row in rows or [Row()])
 
 
@@ -157,7 +156,6 @@ class ListBuilder:
         self.files: List[str] = []
         self.seen: Set[Tuple[str, bool]] = set()
         self.size = 0
-        self.root = ""  # the outermost file that is being read
         self.flaws: List[str] = []
 
     def build(self, source: str, why: str) -> PackageList:
@@ -175,10 +173,10 @@ class ListBuilder:
         if self.size > LIST_MAX:
             self.project.note(ChangedRequirement("the requirements are larger than 8 MiB; the rest was ignored"))
         elif into_constraints:
-            self.constraints += place_rows(self.project, rows, source, file, has_numbers, self.root)
+            self.constraints += place_rows(self.project, rows, source, file, has_numbers)
         else:
             rows = [row.relative or row for row in rows]
-            self.rows += place_rows(self.project, rows, source, file, has_numbers, self.root)
+            self.rows += place_rows(self.project, rows, source, file, has_numbers)
 
     def put_list(self, rows: Sequence[Row], source: str, file: str = "") -> None:
         """Adds the requirements of a setting, and counts it among `files`."""
@@ -212,7 +210,6 @@ class ListBuilder:
 
     def put_text(self, text: str, name: str, depth: int, into_constraints: bool) -> None:
         """Adds lines in the format of a requirements file. Its includes are relative to the folder of `name`."""
-        outer, self.root = self.root, self.root or name
         for row in parse_lines(repair_lines(self.project, text, name, self.flaws)):
             target = row.is_include and self.resolve_include(name, row.value)
             is_missing = row.is_include and not target and is_given(self.project, name)
@@ -224,12 +221,12 @@ class ListBuilder:
                 self.project.note("%s line %d: the instructor's list is read at the project's top, so it cannot "
                                   "include a file above; list those packages in it" % (name, row.place.number))
             if target:
+                self.project.includes.setdefault(name, set()).add(os.path.normpath(target))
                 self.put_file(target, depth + 1, into_constraints or row.option in CONSTRAINT_OPTIONS)
             elif not row.is_self:  # This keeps an unresolved include, which describe_reader.py refuses later.
                 self.put([row], name, has_numbers=True, into_constraints=into_constraints)
             elif not into_constraints:
                 self.put_project(row.extras, name, row.place.number)
-        self.root = outer
 
     def resolve_include(self, name: str, target: str) -> Optional[str]:
         """Returns the path of the file `target` that the file `name` includes, or None if the upload lacks it. The
@@ -245,6 +242,7 @@ class ListBuilder:
         self.project.facts.append("%s line %d installs the project itself: its dependencies are installed, "
                                   "and its root is on the path" % (name, number))
         own = own_dependencies(self.project)
+        self.project.includes.setdefault(name, set()).add(own.source)
         self.put_list(own.base, own.source)
         for extra in extras:
             self.put_list(own.expand(extra), "%s %s" % (own.source, label_extra(self.project, extra)), own.source)

@@ -1,5 +1,5 @@
 """The description of a project, and its JSON, which runner/env/describe.c reads. describe.py documents the keys."""
-from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Tuple
+from typing import Any, Dict, List, NamedTuple, Optional, Sequence
 
 from describe_date import Date
 from describe_lists import Lists
@@ -48,7 +48,7 @@ class Description(NamedTuple):
     unborrowed: Optional[PackageList] = None
     pinned: Optional[PackageList] = None
     workflow_pythons: Sequence[int] = ()
-    repair: Tuple[int, str] = (0, "")
+    repair: Optional[Dict[str, Any]] = None
 
 
 def list_as_json(found: Optional[PackageList]) -> Optional[Dict[str, Any]]:
@@ -60,8 +60,7 @@ def list_as_json(found: Optional[PackageList]) -> Optional[Dict[str, Any]]:
 def as_json(found: Description) -> Dict[str, Any]:
     source, tests, lists, python = found.source, found.tests, found.lists, found.python
     optional = {"pinned": list_as_json(found.pinned), "whole": list_as_json(lists.whole),
-                "workflow_pythons": list(found.workflow_pythons),
-                "repair": found.repair[0] and dict(zip(("kind", "text"), found.repair))}
+                "workflow_pythons": list(found.workflow_pythons), "repair": found.repair}
     return {
         "name": source.name, "python_bytes": source.python_bytes, "src_layout": source.has_src_layout,
         "may_need_newer": source.may_need_newer, "editable": source.is_editable, "build": source.build,

@@ -57,7 +57,6 @@ class Place(NamedTuple):
     number: int = 0         # of the line; 0 for an item of a setting
     file: str = ""          # the file behind `source`
     is_given: bool = False  # The author is the instructor or the request, and not the project.
-    root: str = ""          # the requirements file that includes `file`, or is that file
 
 
 @dataclass(frozen=True, eq=False)

@@ -210,6 +210,7 @@ int describe_decode(struct describe *self, const char *json, size_t len, struct 
     self->build_path = take_strings(json_object_get(build, "path"), BUILD_PATHS_MAX, PATH_MAX_,
                                     false, &self->build_path_count);
     self->is_build_declared = json_in_bool(build, "is_declared", false);
+    self->build_makes_only_version = json_in_bool(build, "makes_only_version", false);
     self->build_makes = dup_or_null(build, "makes");
     self->manage = dup_or_null(root, "manage");
     self->tox = dup_or_null(root, "tox");

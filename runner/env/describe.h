@@ -136,6 +136,7 @@ struct describe {
     char **build_path;          /* folders in the tree that hold the backend */
     size_t build_path_count;
     bool is_build_declared; /* it is built even without `build_makes` */
+    bool build_makes_only_version; /* tests that pass without the build do not need it */
     char *build_makes; /* in words, what its tests need and only its build makes; or NULL */
     char *manage;      /* a manage.py whose `collectstatic` its tests need; or NULL */
     char *tox;         /* the environment of tox that the description follows; or NULL */

@@ -396,7 +396,8 @@ static int read_request(const struct env_store *self, const struct env_request *
     out->requirements = mem_printf("%s%s", wanted, adds_pytest ? "pytest\n" : "");
     out->overrides = mem_strdup(request->overrides != NULL ? request->overrides : "");
     out->fixed = mem_strdup(request->fixed != NULL ? request->fixed : "");
-    out->declared = mem_strdup(request->declared != NULL && !out->needs_all ? request->declared : "");
+    out->declared =
+        mem_strdup(request->declared != NULL && !out->needs_all ? request->declared : "");
     owned_buf preferred = BUF_INIT;
     requirements_put_pins(request->preferred != NULL ? request->preferred : "", &preferred);
     out->preferred = mem_strdup(buf_str(&preferred));

@@ -33,8 +33,8 @@ struct list_policy {
 /* A requirements list after the node's policy is applied. Zero the struct before use. */
 struct list_texts {
     struct buf requirements, constraints;
-    struct buf notes;     /* a line for each index that is dropped */
-    struct buf changes;   /* a line for each requirement that is dropped or replaced */
+    struct buf notes;   /* a line for each index that is dropped */
+    struct buf changes; /* a line for each requirement that is dropped or replaced */
     const struct describe_row **dropped; /* the rows that are left out; they borrow from the list */
     size_t dropped_count, dropped_capacity;
     bool lacks_source;    /* a row was refused, or must meet its hashes, because of its origin */

@@ -22,14 +22,14 @@
 
 /* A zeroed struct means that nothing is omitted. */
 struct omitted {
-    struct buf lines;      /* in the format above */
-    struct buf notes;      /* for users, with the reasons; one per line */
-    struct buf older;      /* likewise, on older wheels that replace failed builds */
+    struct buf lines;        /* in the format above */
+    struct buf notes;        /* for users, with the reasons; one per line */
+    struct buf older;        /* likewise, on older wheels that replace failed builds */
     enum repair_kind repair; /* the gravest change to a list that the project declares */
     struct buf repair_note;  /* the line of `notes` on that change */
-    bool is_from_index;    /* the index lacks at least one of the packages or versions */
-    bool has_failed_build; /* a build from source has failed, even if no line is omitted */
-    uint64_t found_ms;     /* when the omission was found, by the wall clock */
+    bool is_from_index;      /* the index lacks at least one of the packages or versions */
+    bool has_failed_build;   /* a build from source has failed, even if no line is omitted */
+    uint64_t found_ms;       /* when the omission was found, by the wall clock */
 };
 
 /* Both lists have passed requirements_check(). */

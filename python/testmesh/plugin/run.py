@@ -313,7 +313,7 @@ class MeshRun:
         if has_too_many_warnings(self.config):  # pytest reports it here, so no process needs to
             faults[:] = [fault for fault in faults if fault.code != MAX_WARNINGS_ERROR]
             exitstatus = exitstatus or MAX_WARNINGS_ERROR
-        if self.detect and (repair := verdict.find_repair(self.detect.remote.results.document)):
+        if self.remote and (repair := verdict.find_repair(self.remote.results.document)):
             if exitstatus in (pytest.ExitCode.OK, pytest.ExitCode.NO_TESTS_COLLECTED):
                 faults.append(verdict.Fault(repair, code=pytest.ExitCode.USAGE_ERROR))
             else:

@@ -171,6 +171,11 @@ def test_a_repaired_set_up_is_never_green(caller: Caller, node: Node, tmp_path: 
     assert f"mesh: {'ERROR: ' * (code == 4)}{project['repair']}\n" in done.stdout, done
 
 
+def test_a_mistake_in_the_settings_is_never_green(caller: Caller, node: Node, tmp_path: Path) -> None:
+    done = caller.run(write(tmp_path, {"testmesh.ini": "dsit = no\n", "test_a.py": FINE}), f"--mesh={node.address}")
+    assert done.returncode == 4 and "1 ran on" in done.stdout and "ERROR: testmesh.ini line 1" in done.stdout, done
+
+
 def test_another_implementation_is_not_replaced_in_silence(caller: Caller, node: Node, tmp_path: Path) -> None:
     write(tmp_path, {"pose.py": "import platform\n\nplatform.python_implementation = lambda: 'PyPy'\n",
                      "test_a.py": f"def test_is_here():\n    assert __file__.startswith({str(tmp_path)!r})\n"})

@@ -101,13 +101,15 @@ def test_the_row_the_json_and_the_status_name_the_date(node: Node, server: gitse
     id = post(node, "/evaluation", projects=[server.url("o/kiosk")], statuses=True, auth_token=server.token)
     row = node.wait_done(id)["projects"]["kiosk"]
     assert (row["passed"], row.get("as_of")) == (1, DAY) and row["notes"][0].startswith(CHOSEN), row
-    node.wait_until(lambda: "success" in api.states("o/kiosk"), "the status")
+    node.wait_until(lambda: "failure" in api.states("o/kiosk"), "the status")
     assert "20/20, 1 of 1 passed, but not set up as declared: the tests need" in str(api.told("o/kiosk")[-1])
     shown = subprocess.run([PROGRAM, "show", id, "--node", str(node.address)], capture_output=True, text=True,
                            check=False)
     assert any(line.split()[:2] == ["kiosk", "1"] and CHOSEN in line for line in shown.stdout.splitlines()), shown
     again = node.wait_done(post(node, f"/evaluation/{id}/rerun"))["projects"]["kiosk"]
     assert (again["passed"], again["notes"][0]) == (1, row["notes"][0]), again
+    assert row["verdict"] == again["verdict"] == "failed" and f"--as-of {DAY}" in again["repair"]
+    assert clone(node, server, "kiosk", options={"as_of": DAY})["verdict"] == "passed"
 
 
 @pytest.mark.parametrize("name", ["conftest", "stops"])
@@ -203,6 +205,20 @@ def test_the_plan_binds_the_date_and_its_python(tmp_path: Path, server: gitserve
         gate.open(*others)
         row = others[0].wait_done(id)["projects"]["held"]
     assert (row["passed"], row["as_of"], row["python"]) == (2, DAY, "3.8"), row
+
+
+def test_an_older_python_alone_is_no_repair(tmp_path: Path, server: gitserver.GitServer,
+                                            env: Dict[str, Optional[str]]) -> None:
+    oldest = glob.glob(os.path.expanduser("~/.pyenv/versions/3.8.*/bin/python3"))
+    if not oldest:
+        pytest.skip("pyenv has no Python 3.8 here")
+    server.repository("o/dated", {**OLD, "test_it.py": "import oldlib\nfrom collections import Mapping\n"
+                                                       "def test_it(): assert not hasattr(oldlib, 'escape')\n"})
+    with Node(tmp_path, *server.node_options(), "--python", "/usr/bin/python3", "--python", oldest[0], env=env) as node:
+        first = node.wait_done(post(node, "/evaluation", projects=[server.url("o/dated")]))
+        again = node.wait_done(post(node, f"/evaluation/{first['id']}/rerun"))
+    for row in first["projects"]["dated"], again["projects"]["dated"]:
+        assert (row["verdict"], row["python"], row.get("as_of")) == ("passed", "3.8", None), row
 
 
 @pytest.mark.parametrize("name, is_suggested",

@@ -24,6 +24,7 @@ FORBIDDEN = "https://packages.example/simple"
 TORCH = "https://download.pytorch.org/whl/cpu"
 SIX = "8abb2f1d86890a2dfb989f9a77cfcfd3e47c2a354b01111771326f8aa26e0254"  # the public wheel of 1.16.0
 PROJECT = '[project]\nname = "shop"\nversion = "1"\ndependencies = ["six"]\n'
+IMPORTS = {"test_it.py": "import six\ndef test_it(): pass\n"}
 NEEDS_FORK = {"test_it.py": "import six\ndef test_it(): assert six.main\n"}
 NEEDS_PUBLIC = {"test_it.py": "import six\ndef test_it(): assert six.__version__ == '1.16.0'\n"}
 
@@ -87,11 +88,12 @@ def test_an_index_in_uv_toml_counts(node: Node, company: Index) -> None:
     {"pyproject.toml": PROJECT + f'[[tool.pdm.source]]\nname = "ours"\nurl = "{FORBIDDEN}"\n'},
     {"Pipfile": f'[[source]]\nname = "ours"\nurl = "{FORBIDDEN}"\n[packages]\nsix = "*"\n'},
     {"requirement.txt": f"--extra-index-url {FORBIDDEN}\nsix\n"},
-    {"pyproject.toml": PROJECT.replace('"six"', '"six", "python-dateutil"') + '[tool.uv.sources]\nsix = {index = "ours"}\n',
+    {"pyproject.toml": PROJECT.replace('"six"', '"six", "python-dateutil==2.8.2"') +
+     '[tool.uv.sources]\nsix = {index = "ours"}\n',
      "uv.toml": f'[[index]]\nname = "ours"\nurl = "{FORBIDDEN}"\nexplicit = true\n'},
 ], ids=["uv", "pdm", "pipenv", "misnamed", "indirect"])
 def test_no_public_package_stands_in_for_a_private_one(node: Node, files: Files) -> None:
-    project = run(node, {"test_it.py": "import six\ndef test_it(): pass\n", **files})
+    project = run(node, {**IMPORTS, **files})
     assert (project["nota"], project["passed"]) == (None, 0) and FORBIDDEN in project["message"], project["text"]
 
 
@@ -106,7 +108,7 @@ def test_no_public_package_stands_in_for_a_private_one(node: Node, files: Files)
      {"poetry.lock": '[[package]]\nname = "six"\nversion = "1.16.0"\n'}),
 ], ids=["testpypi", "publishing", "pytorch", "mirror", "supplemental", "unused"])
 def test_an_index_that_gives_no_private_package_costs_nothing(node: Node, settings: str, files: Files) -> None:
-    project = run(node, {"test_it.py": "import six\ndef test_it(): pass\n", "pyproject.toml": PROJECT + settings, **files})
+    project = run(node, {**IMPORTS, "pyproject.toml": PROJECT + settings, **files})
     assert project["verdict"] == "passed", project["text"]
 
 

@@ -22,6 +22,10 @@ BROKEN_BUILD = {"pyproject.toml": PROJECT + "[build-system]\nrequires = []\nbuil
 FROM_GIT = {"requirements.txt": "git+https://git.example/absent.git\n"}
 
 
+def may_import(name: str) -> Files:
+    return {"shop/__init__.py": f"try:\n    from .{name} import x\nexcept ImportError:\n    pass\n"}
+
+
 def job_with(image: str) -> Files:
     return {".github/workflows/ci.yml": "on: push\njobs:\n  test:\n    runs-on: ubuntu-latest\n    services:\n"
                                         f"      db: {{image: '{image}'}}\n    steps: [run: pytest]\n"}
@@ -36,7 +40,6 @@ def node(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
         for version in "1.0", "2.0":
             index.add_wheel("tm_base", version)
         index.add_wheel("tm_needs_old", requires=["tm_base<2"])
-        index.add_wheel("tm_needs_old_pytest", requires=["pytest<6"])
         index.add("tm_unbuildable", "raise OSError('no header')")
         index.add("tm_was_a_wheel", "raise OSError('no header')")
         index.add_wheel("tm_was_a_wheel", "0.9")
@@ -63,16 +66,20 @@ def run(node: Node, folder: pathlib.Path, files: Files, *words: str) -> tuple[in
       "requirements-dev.txt": "pytest\n"}, "failed", "tm-base==2.0"),
     ({"pyproject.toml": PROJECT + "dependencies = ['tm_base']\n",
       "poetry.lock": "[[package]]\nname = 'tm_base'\nversion = '99'\n"}, "failed", "tm-base==99"),
+    ({"requirements.txt": "tm_base==1.0\n", "requirements-dev.txt": "-r requirements.txt\ntm_base==2.0\n"}, "failed",
+     "tm-base"),
     ({"requirements.txt": "no requirement\n"}, "failed", "requirements.txt line 1"),
     ({"requirements.txt": "tm_base 1.0\n"}, "failed", "pip would refuse"),
+    ({"testmesh.ini": "constraints = absent.txt\n"}, "failed", "absent.txt"),
     (BROKEN_BUILD | {"testmesh.ini": "[testmesh]\ninstall = editable\n"}, "failed", "could not be built"),
+    (BROKEN_BUILD | may_import("_speedups"), "failed", "._speedups"),
     ({"pyproject.toml": PROJECT + "requires-python = '>=3.99'\n"}, "incomplete", "--python 3."),
     ({"requirements.txt": "tm_was_a_wheel==1.0\n"}, "incomplete", "cannot be built here"),
     (job_with("mysql:8"), "incomplete", "services = none"),
     ({"requirements.txt": "tm_unbuildable\n"} | SKIPS, "incomplete", "tm-unbuildable is left out"),
     (FROM_GIT | SKIPS, "incomplete", "requirements.txt line 1"),
-], ids=["pin", "conflict", "constraint", "lock", "syntax", "form", "build", "python", "wheel", "database", "unbuilt",
-        "git"])
+], ids=["pin", "conflict", "constraint", "lock", "included", "syntax", "form", "file", "build", "extension", "python",
+        "wheel", "database", "unbuilt", "git"])
 def test_a_repair_is_never_green(node: Node, tmp_path: pathlib.Path, files: Files, verdict: str, words: str) -> None:
     code, project = run(node, tmp_path, files)
     assert (code, project["verdict"], project["nota"]) == (7, verdict, 20), project
@@ -86,19 +93,25 @@ def test_a_repair_is_never_green(node: Node, tmp_path: pathlib.Path, files: File
     ({"requirements.txt": "tm_base==1.0\n", "requirements-dev.txt": "tm_base==2.0\n"}, []),
     ({"requirements.txt": "tm_base==1.0\n", "environment.yml": "dependencies: [tm_needs_old=99]\n"}, []),
     ({"requirements.txt": "tm_base==99\n"}, ["--with", "tm_base==1.0"]),
-    ({"requirements.txt": "pytest==5.4.3\ntm_needs_old_pytest\n"}, []),
+    ({"requirements.txt": "pytest==5.4.3\n"}, []),
     ({"requirements.txt": "tm_was_a_wheel\n"} | SKIPS, []),
     ({"requirements.txt": "tm_unbuildable\n"}, []),
     (FROM_GIT, []),
     (BROKEN_BUILD | SKIPS, []),
+    (BROKEN_BUILD | may_import("_version"), []),
+    ({"firmware/requirements.txt": "tm_base==99\n"}, []),
     ({"pyproject.toml": PROJECT + "requires-python = '>=3.99'\n"}, ["--python", f"3.{sys.version_info[1]}"]),
     (job_with("mysql:8") | {"testmesh.ini": "[testmesh]\nservices = none\n"}, []),
     (job_with("rabbitmq:3"), []),
-], ids=["two-lists", "conda", "with", "raised-pytest", "older-wheel", "unbuilt", "git", "build", "python", "services",
-        "broker"])
-def test_other_differences_leave_a_run_green(node: Node, tmp_path: pathlib.Path, files: Files, words: list[str]) -> None:
+], ids=["two-lists", "conda", "with", "raised-pytest", "older-wheel", "unbuilt", "git", "build", "version",
+        "below", "python", "services", "broker"])
+def test_other_differences_stay_green(node: Node, tmp_path: pathlib.Path, files: Files, words: list[str]) -> None:
     code, project = run(node, tmp_path, files, *words)
     assert (code, project["verdict"], project.get("repair")) == (0, "passed", None), project
+
+
+def test_a_requested_package_must_exist(node: Node, tmp_path: pathlib.Path) -> None:
+    assert run(node, tmp_path, {"requirements.txt": "tm_base==98\n"}, "--with", "tm_base==99")[0] == 7
 
 
 def test_a_failed_test_and_a_threshold_come_first(node: Node, tmp_path: pathlib.Path) -> None:
@@ -124,7 +137,8 @@ def test_an_instructors_tests_know_no_repair(node: Node, tmp_path: pathlib.Path)
 @pytest.mark.parametrize("other, code, verdict", [("", 5, "no_tests"), (SKIPS["test_b.py"], 0, "passed")])
 def test_modules_that_skip_themselves_are_no_tests(node: Node, tmp_path: pathlib.Path, other: str, code: int,
                                                    verdict: str) -> None:
-    found, project = run(node, tmp_path, {"test_a.py": "import pytest\npytest.importorskip('absent')\n", "test_b.py": other})
+    files = {"test_a.py": "import pytest\npytest.importorskip('absent')\n", "test_b.py": other}
+    found, project = run(node, tmp_path, files)
     assert (found, project["verdict"]) == (code, verdict)
 
 

@@ -104,7 +104,8 @@ def test_a_setting_divides_at_once(wide: Node, request: pytest.FixtureRequest, i
 
 @pytest.mark.parametrize(("workers", "expected"), [("2", list("abcd")), ("auto", list("abcd")), ("1", WHOLE)])
 def test_workers_in_pytests_settings_divide_at_once(wide: Node, workers: str, expected: list[str]) -> None:
-    files = suite(0, 0, 0, 0) | {"pytest.ini": f"[pytest]\naddopts = -n {workers}\n", "requirements.txt": "pytest-xdist"}
+    files = suite(0, 0, 0, 0) | {"pytest.ini": f"[pytest]\naddopts = -n {workers}\n",
+                                 "requirements.txt": "pytest-xdist"}
     for name in "abcd":
         files[f"test_{name}.py"] += "#" * 500_000
     assert read_histories(wide, submit(wide, f"with-{workers}-workers", files)) == expected

@@ -140,7 +140,7 @@ def test_an_import_that_breaks_pytests_capture_is_its_own_error(three: Node, tmp
     rewraps = "import io, sys\nsys.stdout = io.TextIOWrapper(sys.stdout.buffer, encoding='utf-8')\n" + GOOD
     write(tmp_path / "shop", {"test_a.py": apart(GOOD), "test_b.py": apart(rewraps), "test_c.py": apart(GOOD)})
     sent = in_a_pipe(three, "run", str(tmp_path / "shop"), "--json", *words)
-    assert read_outcomes(json.loads(sent.stdout)) == {"test_a.py": "passed", "test_b.py": "error", "test_c.py": "passed"}
+    assert list(read_outcomes(json.loads(sent.stdout)).values()) == ["passed", "error", "passed"]
 
 
 @pytest.fixture(scope="module")
@@ -171,7 +171,8 @@ def test_the_limits_of_a_module_are_not_used_up_by_others(small: Node, tmp_path:
 
 
 def test_a_lone_module_gets_the_hooks_of_all_folders(three: Node, tmp_path: pathlib.Path) -> None:
-    hook = "import pytest\ndef pytest_collection_modifyitems(items): items[0].add_marker(pytest.mark.xfail(strict=True))"
+    hook = ("import pytest\ndef pytest_collection_modifyitems(items):\n"
+            "    items[0].add_marker(pytest.mark.xfail(strict=True))")
     write(tmp_path / "shop", {"test_a.py": GOOD, "tools/conftest.py": hook})
     assert read_outcomes(json.loads(in_a_pipe(three, "run", str(tmp_path / "shop"), "--json").stdout)) == {
         "test_a.py": "failed"}

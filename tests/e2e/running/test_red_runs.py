@@ -224,7 +224,8 @@ def test_a_pass_in_a_repeat_is_in_all_reports(tmp_path: pathlib.Path) -> None:
         finally:
             gate.open(runner)
         assert watcher.finish() == 0
-        assert "not failed   test_b.py::test_b passed" in watcher.printed and "tests ran again because" in watcher.printed
+        assert "not failed   test_b.py::test_b passed" in watcher.printed
+        assert "tests ran again because" in watcher.printed
         assert [each["code"] for each in runner.wait_done(id)["caveats"]] == ["passed-in-repeat"]
         assert front.get(f"/evaluation/{id}/junit.xml").body.decode().count(IN_JUNIT) == 1
         (bars,) = front.get_json(f"/evaluation/{id}/timeline")["nodes"].values()

@@ -56,7 +56,9 @@ static const char *const random_words[] = {"cli", "dev"};
 static const char *const random_variables[] = {"CI=true", "EMPTY="};
 static const struct doc_fault random_fault = {"a hook failed\n\nbad \xff bytes", 4};
 static const struct doc_kept random_kept = {
-    {"py311", "a step failed", "2020-08-07", "bad \xff bytes", "uv\n"}, "3.11", "six==1.16.0\n"};
+    {"py311", "a step failed", "2020-08-07", "bad \xff bytes", NULL, "uv\n"},
+    "3.11",
+    "six==1.16.0\n"};
 static const struct doc_req random_req = {
     .created_ms = 1790000000000,
     .kind = DOC_GIT,

@@ -44,7 +44,7 @@ static void describe(const struct prepared *prepared)
                date && !is_pinned     ? "3.9.1"
                : is_one_in(2, "3.12") ? "3.12.1"
                                       : "3.11.2");
-    if (date)
+    if (date && !strstr(fake.args, "--date-for-python"))
         buf_printf(&json, "\"as_of\": \"%.10s\",", date + strlen("--as-of="));
     else if (!is_one_in(8, "no date"))
         buf_puts(&json, "\"is_date_open\": true,");
@@ -247,7 +247,8 @@ static bool is_same(const struct setup *a, const struct setup *b)
 {
     return doc_choice_is_equal(a->python, b->python) && a->is_python_fixed == b->is_python_fixed &&
            a->unfit_python == b->unfit_python && doc_choice_is_equal(a->date, b->date) &&
-           a->list == b->list && a->is_without_tox == b->is_without_tox;
+           a->is_date_for_python == b->is_date_for_python && a->list == b->list &&
+           a->is_without_tox == b->is_without_tox;
 }
 
 static void test_a_search_ends_and_its_plan_repeats_it(void **state)
