@@ -13,6 +13,7 @@ from describe_developers import select_needed
 from describe_local import find_local_packages
 from describe_locks import read_lock_pins
 from describe_project import Project
+from describe_reader import is_too_old
 from describe_requirements import (
     NOT_INSTALLED, TEST_FILES, ListBuilder, PackageList, own_dependencies, place_rows, test_groups,
 )
@@ -135,7 +136,11 @@ def find_full(project: Project, found: PackageList) -> Optional[PackageList]:
     is_managed = django_settings(project)
     if is_managed or for_pytest:
         django = [] if "django" in full.names else ["Django" if full.names else django_version(project)]
-        full.put(parse_items(django + ["pytest-django"]), DJANGO_SOURCES[not is_managed])
+        is_old = any(row.name == "django" and is_too_old(row.versions, "2.2")
+                     for row in (*found.rows, *full.lines.rows, *parse_items(django)))
+        # Later versions declare no need of a newer Django, but fail in every test.
+        plugin = "pytest-django<4.5" if is_old else "pytest-django"
+        full.put(parse_items([*django, plugin]), DJANGO_SOURCES[not is_managed])
     lock, pins = read_lock_pins(project)
     if not full.used and (found.has_versions or not pins or not found.rows):
         return None
