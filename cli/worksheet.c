@@ -108,6 +108,8 @@ static void print_report(const json_t *report, const json_t *document)
     put_marks(report, "capped", "capped at the maximum", "; extra credit gives ", &text);
     if (kept > 0)
         buf_printf(&text, "  existing comments that were kept: %lld\n", (long long)kept);
+    if (json_in_int(report, "dated", 0) > 0)
+        buf_puts(&text, "  the changed rows override grades that were typed in Moodle\n");
     put_names(report, "without_row", "not in the worksheet, or ambiguous", &text);
     put_names(report, "without_mark", "without a mark", &text);
     put_names(report, "without_project", "without a project", &text);
@@ -154,6 +156,7 @@ static int post_worksheet(struct http_client *http, const struct worksheet_optio
     worksheet_add_query(&path, "out_of", self->out_of);
     worksheet_add_query(&path, "column", self->column);
     worksheet_add_query(&path, "keep_marks", self->keeps_marks ? "1" : NULL);
+    worksheet_add_query(&path, "force", self->is_forced ? "1" : NULL);
     worksheet_add_query(&path, "report", is_report);
     const struct http_request request = {.method = "POST", .path = buf_str(&path), .parts = parts};
     int rc = http_expect(http, &request, answer, err);
@@ -199,6 +202,10 @@ static int fill_worksheet(struct http_client *http, const struct worksheet_optio
     owned_json *report = json_in_parse(buf_str(&answer.body), answer.body.len, err);
     if (report == NULL)
         return err->code;
+    if (json_in_bool(report, "partial", false) && self->output == NULL)
+        return err_set(err, ERR_INVALID,
+                       "the file for Canvas has only this assignment and the students with a mark, "
+                       "so it cannot replace your gradebook; name a new file with -o");
     print_warnings(report, self->document);
     if (json_in_int(report, "filled", 0) == 0) {
         print_report(report, self->document);

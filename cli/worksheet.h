@@ -13,12 +13,14 @@ struct worksheet_options {
     const char *out_of; /* the maximum mark; NULL: the worksheet's */
     const char *groups; /* the file with Canvas's export of a group set; or NULL */
     bool keeps_marks;
+    bool is_forced;         /* the node's data may be stale */
     const json_t *document; /* the evaluation's JSON; the caller has printed its warnings */
 };
 
 /* Has the node fill in the worksheet, writes it, and reports on standard error. Before `file` is
  * replaced, it is copied to a new file beside it. Appends the maximum mark to `out_of` if the node
- * states it. Errors: ERR_UNPROCESSABLE if no mark was filled in; nothing is written then. */
+ * states it. Errors: ERR_UNPROCESSABLE if no mark was filled in, ERR_INVALID if Canvas's gradebook
+ * would replace `file`; nothing is written then. */
 int worksheet_fill_in(struct http_client *http, const char *id,
                       const struct worksheet_options *self, struct buf *out_of,
                       struct err *err) ERR_CHECKED;

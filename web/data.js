@@ -48,6 +48,8 @@ async function afterCatchingUp(again) {
   return again().finally(() => live(''));
 }
 
+export const isStale = () => mayBeStale;
+
 function noteStale(answer) {
   if (mayBeStale === answer.headers.has('May-Be-Stale')) return;
   mayBeStale = !mayBeStale;

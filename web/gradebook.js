@@ -1,7 +1,7 @@
 // Exports marks and feedback for a learning platform: as downloads, or by filling in the platform's worksheet (its
 // table of students). `base` is the URL path of an evaluation.
 import { button, fill, folded, isolated, joined, make, mark, plural, warning } from './text.js';
-import { ask } from './data.js';
+import { ask, isStale } from './data.js';
 import { dialog, formData, input, sides } from './form.js';
 import { Drop } from './drop.js';
 
@@ -15,6 +15,7 @@ const downloads = {
 };
 
 const query = entries => '?' + new URLSearchParams(Object.entries(entries).filter(([, value]) => value));
+const STALE = 'This node could not compare its data with the other nodes, so its marks may be outdated.';
 const outOf = more => input('out_of', 'Maximum mark', { type: 'number', min: 0.01, step: 'any', ...more });
 
 const cellLists = {
@@ -31,6 +32,8 @@ function report(said) {
     items.length > 0 && make('p', {}, make('b', {}, `${title} (${items.length}): `), joined(items.map(isolated), ', '));
   return [
     make('h3', {}, `${plural(said.filled, 'mark')} out of ${said.out_of} in the column "`, isolated(said.column), '"'),
+    said.dated > 0 && make('p', {}, 'The changed rows override grades that were typed in Moodle.'),
+    said.partial && make('p', {}, 'The file has only this assignment and the students with a mark.'),
     said.warnings.map(why => warning(isolated(why))),
     Object.entries(cellLists).map(([key, title]) =>
       line(
@@ -55,6 +58,7 @@ function worksheet(base) {
     'Fill in a worksheet',
     [
       sheet.element,
+      isStale() && [warning(STALE), input('force', 'Export them anyway', { type: 'checkbox' })],
       folded(
         'More options',
         sides(
@@ -72,7 +76,7 @@ function worksheet(base) {
       const file = await sheet.required();
       const body = formData({ worksheet: file, groups: await groups.file });
       const post = (more, asFile) =>
-        ask(`${base}/worksheet` + query({ ...values, keep_marks: +values.keep_marks, ...more }), {
+        ask(`${base}/worksheet` + query({ ...values, keep_marks: +values.keep_marks, force: +values.force, ...more }), {
           method: 'POST',
           body,
           asFile,
@@ -134,6 +138,13 @@ export function gradebook(base, scale, ...first) {
       link.href = `${base}/${file}` + query({ bom: 1, out_of });
     });
   point();
+  for (const [, link] of links.filter(([file]) => file === 'moodle.csv' || file === 'canvas.csv'))
+    link.onclick = event => {
+      if (!isStale()) return;
+      event.preventDefault();
+      const forced = make('a', { download: '', href: link.href + '&force=1' });
+      dialog('Export the marks', warning(STALE), 'Export them anyway', () => forced.click(), 'Cancel');
+    };
   return menu('Marks and feedback', [
     ...first,
     button('Fill in a worksheet …', () => worksheet(base)),

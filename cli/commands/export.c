@@ -40,6 +40,7 @@ struct export_options {
     char *column;
     char *groups;
     bool keep_marks;
+    bool force;
     bool tests;
 };
 
@@ -69,12 +70,17 @@ static const struct opt_row rows[] = {
      .type = OPT_STRING,
      .metavar = "FILE",
      .help = "Fill in this worksheet of Moodle, Canvas, Blackboard or Brightspace. Changed marks "
-             "are listed, and the old file is kept as FILE.bak",
+             "are listed, and the old file is kept as FILE.bak. Canvas needs -o",
      .offset = offsetof(struct export_options, into)},
     {.flag = "keep-marks",
      .type = OPT_BOOL,
      .help = "With --into: fill only empty cells",
      .offset = offsetof(struct export_options, keep_marks)},
+    {.flag = "force",
+     .type = OPT_BOOL,
+     .help = "Fill in a worksheet, or write the table for Moodle or Canvas, although the node's "
+             "data may be stale",
+     .offset = offsetof(struct export_options, force)},
     {.flag = "groups",
      .type = OPT_STRING,
      .metavar = "FILE",
@@ -118,7 +124,7 @@ static const struct opt_table table = {
     .examples = "--into grades.csv --as feedback\n"
                 "week-3 -o marks.csv\n",
     .about = "Writes the marks of an evaluation in a form that other programs read. A project "
-             "without a mark has an empty cell.",
+             "without a mark has an empty cell, or for Canvas no row.",
     .rows = rows,
     .row_count = countof(rows),
 };
@@ -198,6 +204,8 @@ static int export_format(struct http_client *http, const char *id,
     worksheet_add_query(&path, "project", project);
     worksheet_add_query(&path, "column", self->column);
     worksheet_add_query(&path, "tests", self->tests ? "1" : NULL);
+    bool is_for_platform = self->format == FORMAT_MOODLE || self->format == FORMAT_CANVAS;
+    worksheet_add_query(&path, "force", self->force && is_for_platform ? "1" : NULL);
     /* Excel needs a byte-order mark to read non-ASCII letters. Programs that read standard output
      * would take it for data. */
     bool needs_bom = self->format <= FORMAT_POINTS && file != NULL && strcmp(file, "-") != 0;
@@ -207,7 +215,7 @@ static int export_format(struct http_client *http, const char *id,
     client_note_missing(&answer);
     if (rc == 0 && self->format == FORMAT_MOODLE)
         fputs("note: for a group assignment use --into; this table takes each folder's number for "
-              "a participant's id\n",
+              "a participant's id\nnote: its rows override grades that were typed in Moodle\n",
               stderr);
     if (rc == 0 && self->format <= FORMAT_CANVAS && is_named_like_workbook(file))
         fputs("note: the file is CSV text, not a workbook; a spreadsheet opens it if its name ends "
@@ -229,6 +237,7 @@ static int export_all(struct http_client *http, const char *id, const struct exp
                                                 .out_of = self->out_of,
                                                 .groups = self->groups,
                                                 .keeps_marks = self->keep_marks,
+                                                .is_forced = self->force,
                                                 .document = document};
     if (self->into != NULL && worksheet_fill_in(http, id, &worksheet, &out_of, err) != 0)
         return err->code;

@@ -4,8 +4,11 @@
 """
 from __future__ import annotations
 
+import calendar
 import csv
 import io
+import re
+import time
 from collections.abc import Iterable
 
 FIRST_ID = 41234  # as in downloads.py
@@ -55,3 +58,24 @@ def canvas(names: Iterable[str], assignments: dict[str, str], separator: str = "
         rows.append([f"{family}, {given}", str(number), login(name), "TP1", *assignments.values(), "", ""])
     rows.append(["Student, Test", "99", "", "TP1", *assignments.values(), "", ""])
     return written(rows, separator)
+
+
+def import_moodle(rows: list[list[str]], grades: dict[str, tuple[str, int]]) -> dict[str, tuple[str, int]]:
+    """Returns Moodle's grades and their times after an upload. A row has an identifier, a grade and its date. It is
+    skipped if the stored grade is over 60 s newer, and "-" counts as 1970."""
+    after = dict(grades)
+    for identifier, grade, date in rows:
+        student = re.sub(r"\D", "", identifier)
+        modified = 0 if date == "-" else calendar.timegm(time.strptime(date, "%Y-%m-%dT%H:%M:%SZ"))
+        if grade and grades.get(student, ("", 0))[1] <= modified + 60:
+            after[student] = grade, modified
+    return after
+
+
+def import_canvas(rows: list[list[str]], grades: dict[tuple[str, str], str]) -> dict[tuple[str, str], str]:
+    """Returns Canvas's grades, by student and assignment, after an import. Each cell replaces a grade, and an empty one
+    erases it."""
+    titles = rows[0]
+    cells = {(row[1], title): cell for row in rows[1:] if row[1] for title, cell in zip(titles, row, strict=True)
+             if titles.index(title) > titles.index("Section")}
+    return {key: grade for key, grade in (grades | cells).items() if grade}

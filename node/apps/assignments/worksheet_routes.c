@@ -23,7 +23,7 @@ struct sheet_request {
     const struct roster_class *people; /* of an assignment; else NULL */
     bool has_groups;
     uint32_t out_of; /* the maximum mark in hundredths; 0: not given */
-    int64_t is_report, keeps_marks;
+    int64_t is_report, keeps_marks, is_forced;
 };
 
 static void request_fini(struct sheet_request *self)
@@ -85,6 +85,7 @@ static int read_request(const struct http_exchange *x, const struct summary *sum
 {
     if (http_query_int(x, "report", 0, 0, 1, &out->is_report, err) ||
         http_query_int(x, "keep_marks", 0, 0, 1, &out->keeps_marks, err) ||
+        http_query_int(x, "force", 0, 0, 1, &out->is_forced, err) ||
         (http_query(x, "out_of") && writer_out_of(x, summary, &out->out_of, err)))
         return err->code;
     return read_body(x, out, err);
@@ -139,6 +140,8 @@ static void put_report(const struct sheet *sheet, const struct columns *columns,
     json_out_init(&out, text);
     json_out_open_object(&out);
     json_out_key_uint(&out, "filled", report->filled);
+    json_out_key_uint(&out, "dated", report->dated);
+    json_out_key_bool(&out, "partial", columns->platform == PLATFORM_CANVAS);
     json_out_key_real(&out, "out_of", report->out_of / 100.0, 2);
     json_out_key_str(&out, "column", sheet_text(sheet, sheet->head, columns->mark));
     json_out_key_str(
@@ -165,22 +168,24 @@ static int fill_worksheet(const struct sheet_request *request, const char *colum
     owned_groups groups = {0};
     struct columns columns;
     struct worksheet_report report;
-    const struct worksheet_spec spec = {.gradebook = {.summary = matrix->summary,
-                                                      .matrix = matrix,
-                                                      .scores = view_scores(view),
-                                                      .out_of = request->out_of},
-                                        .groups = request->has_groups ? &groups : NULL,
-                                        .people = request->people,
-                                        .gaps = view->gaps,
-                                        .keeps_marks = request->keeps_marks};
-    if (sheet_read(&sheet, buf_str(&request->table), request->table.len, err) ||
+    struct worksheet_spec spec = {.gradebook = {.summary = matrix->summary,
+                                                .matrix = matrix,
+                                                .scores = view_scores(view),
+                                                .out_of = request->out_of},
+                                  .groups = request->has_groups ? &groups : NULL,
+                                  .people = request->people,
+                                  .gaps = view->gaps,
+                                  .keeps_marks = request->keeps_marks};
+    gradebook_set_time(&spec.gradebook, clock_wall_ms());
+    if (gradebook_check_gaps(view->gaps, request->is_forced, err) ||
+        sheet_read(&sheet, buf_str(&request->table), request->table.len, err) ||
         columns_find(&columns, &sheet, column, err) || read_groups(request, &columns, &groups, err))
         return err->code;
     worksheet_fill(&sheet, &columns, &spec, &report);
     if (request->is_report)
         put_report(&sheet, &columns, &report, to);
     else
-        sheet_write(&sheet, to);
+        worksheet_put(&sheet, &columns, &report, to);
     worksheet_report_fini(&report);
     return 0;
 }

@@ -10,6 +10,7 @@
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/base/saved.h"
+#include "proto/base/u64.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -263,19 +264,21 @@ static bool has_same_stem(const char *title, const char *other)
     return title[len] && strncmp(title, other, len + 1) == 0;
 }
 
-static size_t find_comments(const struct columns *self, const struct sheet *sheet)
+/* The date of the grade is the last date, and the comments follow it. */
+static void find_comments(struct columns *self, const struct sheet *sheet)
 {
     size_t dates = SHEET_NONE, titled = sheet_find_title(sheet, "Feedback comments");
-    if (titled != SHEET_NONE)
-        return titled;
-    for (size_t c = self->maximum + 1; c < searched_columns(sheet); c++) {
+    for (size_t c = self->maximum + 1; c < searched_columns(sheet) && c < titled; c++) {
         bool has_text = false;
         bool is_dates = is_true_for_all_students(self, sheet, c, is_date, &has_text) && has_text;
         for (size_t k = self->maximum + 1; k < c && !is_dates; k++)
             is_dates = has_same_stem(title_of(sheet, k), title_of(sheet, c));
         dates = is_dates ? c : dates;
     }
-    return dates != SHEET_NONE && dates + 1 < sheet_columns(sheet) ? dates + 1 : SHEET_NONE;
+    bool has_next = dates != SHEET_NONE && dates + 1 < sheet_columns(sheet);
+    size_t modified = sheet_find_title(sheet, "Last modified (grade)");
+    self->comments = titled == SHEET_NONE && has_next ? dates + 1 : titled;
+    self->modified = modified != SHEET_NONE ? modified : dates;
 }
 
 /* Takes two columns for the marks and their maximum, if the second one fits in all but `odd_max`
@@ -290,7 +293,7 @@ static bool take_maximum(struct columns *self, const struct sheet *sheet, size_t
     self->mark = mark;
     self->maximum = column;
     self->out_of = maximum;
-    self->comments = find_comments(self, sheet);
+    find_comments(self, sheet);
     return true;
 }
 
@@ -412,8 +415,10 @@ static size_t count_assignments(const struct columns *self, const struct sheet *
 static void find_canvas(struct columns *self, const struct sheet *sheet)
 {
     size_t id = sheet_find_title(sheet, "ID"), name = columns_titled(sheet, "Student|LastName|");
-    if (id == SHEET_NONE || name == SHEET_NONE || sheet_find_title(sheet, "Section") == SHEET_NONE)
+    size_t section = sheet_find_title(sheet, "Section");
+    if (id == SHEET_NONE || name == SHEET_NONE || section == SHEET_NONE)
         return;
+    self->section = u64_max(section, u64_max(id, name));
     self->platform = PLATFORM_CANVAS;
     self->id = id;
     self->name = name;
@@ -596,7 +601,9 @@ int columns_find_students(struct columns *out, const struct sheet *sheet, struct
                             .mark = SHEET_NONE,
                             .maximum = SHEET_NONE,
                             .unlocked = sheet_find_title(sheet, "Grade can be changed"),
-                            .comments = SHEET_NONE};
+                            .modified = SHEET_NONE,
+                            .comments = SHEET_NONE,
+                            .section = SHEET_NONE};
     if (titled[TITLE_FULL_NAME] == SHEET_NONE &&
         has_text_of_column(sheet, titled[TITLE_NAME], titled[TITLE_FAMILY_NAME]) &&
         has_text_of_column(sheet, titled[TITLE_NAME], titled[TITLE_GIVEN_NAME]))
@@ -653,6 +660,8 @@ int columns_find(struct columns *out, const struct sheet *sheet, const char *wan
                              NULL, FIT_NONE, err);
     if (out->comments == out->mark)
         out->comments = SHEET_NONE;
+    if (out->modified == out->mark || out->platform != PLATFORM_MOODLE)
+        out->modified = SHEET_NONE;
     find_assignment_maximum(out, sheet);
     out->point = find_decimal_point(out, sheet);
     return 0;

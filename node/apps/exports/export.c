@@ -19,17 +19,21 @@ static void respond_table(struct http_exchange *x, struct view *view, const stru
                           table_fn *write)
 {
     struct err err = ERR_INIT;
-    int64_t has_bom;
+    int64_t has_bom, is_forced = 1;
+    bool is_for_platform = write == gradebook_moodle || write == gradebook_canvas;
     owned_buf text = BUF_INIT;
     struct gradebook gradebook = {.summary = &view->summary,
                                   .matrix = matrix,
                                   .scores = view_scores(view),
                                   .column = http_query(x, "column")};
     if (writer_out_of(x, &view->summary, &gradebook.out_of, &err) ||
-        http_query_int(x, "bom", 0, 0, 1, &has_bom, &err)) {
+        http_query_int(x, "bom", 0, 0, 1, &has_bom, &err) ||
+        (is_for_platform && http_query_int(x, "force", 0, 0, 1, &is_forced, &err)) ||
+        gradebook_check_gaps(view->gaps, is_forced, &err)) {
         http_reply_problem(x, &err);
         return;
     }
+    gradebook_set_time(&gradebook, clock_wall_ms());
     buf_puts(&text, has_bom ? "\xef\xbb\xbf" : "");
     write(&gradebook, &text);
     http_reply_take(x, 200, "text/csv; charset=utf-8", &text);

@@ -7,11 +7,24 @@
 #include "node/marks/mark.h"
 #include "node/marks/result.h"
 #include "node/marks/student.h"
-#include "proto/base/clock.h"
 #include "proto/base/str.h"
 
 #include <stdio.h>
 #include <string.h>
+
+void gradebook_set_time(struct gradebook *self, uint64_t wall_ms)
+{
+    memcpy(strrchr(clock_format(wall_ms, self->exported_at), '.'), "Z", 2);
+}
+
+int gradebook_check_gaps(struct gaps gaps, bool is_forced, struct err *err)
+{
+    if (is_forced || !gaps.has[GAP_STALE])
+        return 0;
+    return err_refuse(err, ERR_CONFLICT, "stale-marks",
+                      "this node could not compare its data with the other nodes, so its marks "
+                      "may be outdated");
+}
 
 static void put_mark(const struct gradebook *self, struct csv *csv, size_t p)
 {
@@ -103,10 +116,14 @@ void gradebook_results(const struct gradebook *self, struct buf *to)
     struct csv csv = {.to = to};
     size_t tests = self->matrix ? self->matrix->test_count : 0;
     bool has_urls = has_renamed_repository(self->summary);
+    uint64_t assignment = self->summary->hand_in.assignment;
+    bool is_assignment = assignment != 0 && assignment == self->summary->id;
     for (size_t i = 0; i < sizeof heads / sizeof *heads; i++)
         csv_plain(&csv, heads[i]);
     for (size_t t = 0; t < tests; t++)
         csv_text(&csv, self->matrix->tests[t]);
+    if (is_assignment)
+        csv_plain(&csv, "late_days");
     csv_end_row(&csv);
     for (size_t p = 0; p < self->summary->project_count; p++) {
         const struct summary_project *project = &self->summary->projects[p];
@@ -120,6 +137,8 @@ void gradebook_results(const struct gradebook *self, struct buf *to)
         put_message(self, &csv, project, has_urls);
         for (size_t t = 0; t < tests; t++)
             put_cell(self, &csv, p, t);
+        if (is_assignment)
+            csv_count(&csv, project->standing.late_days);
         csv_end_row(&csv);
     }
 }
@@ -127,10 +146,8 @@ void gradebook_results(const struct gradebook *self, struct buf *to)
 void gradebook_moodle(const struct gradebook *self, struct buf *to)
 {
     struct csv csv = {.to = to};
-    char ended[CLOCK_TEXT];
     const struct brief_spec spec = {
         .matrix = self->matrix, .scores = self->scores, .out_of = self->out_of, .is_html = true};
-    clock_format(self->summary->created_ms + self->summary->eval_ms, ended);
     csv_plain(&csv, "Identifier");
     csv_plain(&csv, "Grade");
     csv_plain(&csv, "Last modified (grade)");
@@ -149,7 +166,7 @@ void gradebook_moodle(const struct gradebook *self, struct buf *to)
         result_put_capped(&self->summary->projects[p], self->out_of, '.', &mark);
         csv_text(&csv, id);
         csv_plain(&csv, buf_str(&mark));
-        csv_plain(&csv, ended);
+        csv_plain(&csv, self->exported_at);
         csv_text(&csv, buf_str(&brief));
         csv_end_row(&csv);
     }
@@ -182,6 +199,8 @@ void gradebook_canvas(const struct gradebook *self, struct buf *to)
     csv_end_row(&csv);
     for (size_t p = 0; p < self->summary->project_count; p++) {
         struct student student;
+        if (!mark_is_known(&self->summary->projects[p]))
+            continue;
         student_read(&self->summary->projects[p], &student);
         put_student(&csv, student.name, student.platform == PLATFORM_CANVAS ? student.id : "");
         put_mark(self, &csv, p);

@@ -332,6 +332,15 @@ static const struct person **list_sought(const struct matcher *self, size_t clas
     return sought;
 }
 
+/* `names` has the keys of all authors. */
+static bool has_others_name(const struct matcher *self, struct table *names,
+                            const struct roster_author *author, size_t row)
+{
+    uint64_t key = key_letters(self->rows[row].person.name);
+    return self->sheet && key != 0 && key != key_letters(author->person.name) &&
+           *table_at(names, key) != TABLE_NONE;
+}
+
 static void match_students(const struct matcher *self)
 {
     struct roster *out = self->out;
@@ -342,15 +351,23 @@ static void match_students(const struct matcher *self)
         known[r] = is_unmatched(self, r) ? &self->rows[r].person : NULL;
     owned_mem struct people_match *matches =
         people_match(known, self->row_count, sought, out->author_count + class_count);
+    owned_table names = {0};
+    for (size_t a = 0; a < out->author_count; a++)
+        add_key(&names, key_letters(out->authors[a].person.name), a);
     for (size_t a = 0; a < out->author_count; a++) {
         struct roster_author *author = &out->authors[a];
         size_t row = matches[a].known;
         author->is_ambiguous = matches[a].is_ambiguous;
         if (row == PEOPLE_NONE)
             continue;
+        out->by_id += matches[a].by == PEOPLE_BY_ID;
+        if (matches[a].by == PEOPLE_BY_ID && has_others_name(self, &names, author, row)) {
+            author->is_mistaken = true;
+            author->other_name = row;
+            continue;
+        }
         out->project_of[row] = author->p;
         author->is_found = true;
-        out->by_id += matches[a].by == PEOPLE_BY_ID;
         out->by_email += matches[a].by == PEOPLE_BY_EMAIL;
         out->by_name += matches[a].by > PEOPLE_BY_EMAIL;
         if (matches[a].by == PEOPLE_BY_ID && compare_names(self, author, row) == UNLIKE)

@@ -6,7 +6,8 @@
  *      Moodle's groups, the number of a folder is a group's id unless the folder has the
  *      participant's name too.
  *   3. With Canvas's groups, the only project of a group matches the group's other members.
- * If two rows or two projects fit equally well, neither matches. */
+ * If two rows or two projects fit equally well, neither matches. Nor does a worksheet's row with
+ * one author's id and another's name. */
 #ifndef NODE_APPS_EXPORTS_ROSTER_H
 #define NODE_APPS_EXPORTS_ROSTER_H
 
@@ -35,6 +36,7 @@ struct roster_author {
     struct person person;
     bool is_found;
     bool is_ambiguous; /* several rows fit */
+    bool is_mistaken;  /* the row with this id has another author's name, and is left alone */
     size_t other_name; /* the row with this id if it has an unrelated name, else ROSTER_NONE */
 };
 

@@ -388,3 +388,39 @@ void sheet_write(struct sheet *self, struct buf *to)
     }
     buf_append(to, self->bytes + from, self->len - from);
 }
+
+/* Appends the line end that follows a row; nothing at the end of the file. */
+static void put_line_end(const struct sheet *self, size_t row, struct buf *to)
+{
+    const struct sheet_row *at = &self->rows[row];
+    size_t from = self->cells[at->first + at->count - 1].end;
+    size_t until = row + 1 < self->row_count ? self->cells[at[1].first].at : self->len;
+    buf_append(to, self->bytes + from, until - from);
+}
+
+void sheet_write_part(struct sheet *self, const bool *has_row, size_t last, size_t also,
+                      struct buf *to)
+{
+    owned_mem const char **changed = mem_new_array(self->row_count, sizeof *changed);
+    for (size_t i = 0; i < self->change_count; i++)
+        changed[self->changes[i].row] = self->changes[i].text;
+    buf_append(to, self->bytes, self->cells[self->rows[self->head].first].at);
+    for (size_t r = self->head; r < self->row_count; r++) {
+        if (r > self->head && !has_row[r])
+            continue;
+        for (size_t c = 0; c <= u64_max(last, also); c = c == last && also > c ? also : c + 1) {
+            owned_buf text = BUF_INIT;
+            const char *cell = c == also && changed[r] ? changed[r] : NULL;
+            if (c > 0)
+                put_unit(self, (unsigned char)self->separator, to);
+            if (cell) {
+                csv_put_cell(&text, cell, strlen(cell), self->separator, false);
+                encode_text(self, buf_str(&text), text.len, to);
+            } else if (c < self->rows[r].count) {
+                const struct sheet_cell *old = &self->cells[self->rows[r].first + c];
+                buf_append(to, self->bytes + old->at, old->end - old->at);
+            }
+        }
+        put_line_end(self, r, to);
+    }
+}

@@ -74,4 +74,9 @@ void sheet_set(struct sheet *self, size_t row, size_t column, const char *text);
  * non-ASCII characters become HTML references ("&#233;"). */
 void sheet_write(struct sheet *self, struct buf *to);
 
+/* Likewise, but with only the rows that `has_row` marks, the columns up to `last`, and the column
+ * `also`. The row of titles always stays. Only cells of `also` may have been changed. */
+void sheet_write_part(struct sheet *self, const bool *has_row, size_t last, size_t also,
+                      struct buf *to);
+
 #endif

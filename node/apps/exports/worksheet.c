@@ -99,6 +99,7 @@ static void fill_row(const struct filler *self, size_t row, size_t p)
     const char *cell = sheet_text(self->sheet, row, self->columns->mark);
     owned_buf mark = BUF_INIT;
     owned_buf uncapped = BUF_INIT;
+    size_t changes = self->sheet->change_count;
     result_put_capped(project, self->report->out_of, self->columns->point, &mark);
     if (!mark_is_known(project) || is_protected(self, row, cell, buf_str(&mark)))
         return;
@@ -112,8 +113,13 @@ static void fill_row(const struct filler *self, size_t row, size_t p)
         note_row(self, WORKSHEET_CAPPED, row, buf_str(&mark), buf_str(&uncapped));
     }
     self->report->filled++;
+    self->report->is_filled[row] = true;
     if (self->columns->comments != SHEET_NONE && self->spec->gradebook.matrix)
         fill_comment(self, row, p);
+    if (self->sheet->change_count > changes && self->columns->modified != SHEET_NONE) {
+        sheet_set(self->sheet, row, self->columns->modified, self->spec->gradebook.exported_at);
+        self->report->dated++;
+    }
 }
 
 /* ---- warnings -------------------------------------------------------------------------------- */
@@ -144,14 +150,18 @@ static void warn_of_ids(const struct filler *self)
             "no id matched, because the submissions have none; students were matched by name");
 }
 
-static void warn_of_names(const struct filler *self)
+/* Warns of the rows that were filled in despite their names, or else of those that were not. */
+static void warn_of_names(const struct filler *self, bool are_mistaken)
 {
     owned_buf text = BUF_INIT;
     size_t count = 0;
-    buf_puts(&text, "the id matches but the name does not: ");
+    buf_puts(&text, are_mistaken ? "these rows are not filled in, because each has one student's "
+                                   "id and another's name; is the worksheet of this assignment? "
+                                 : "the id matches but the name does not: ");
     for (size_t a = 0; a < self->roster.author_count; a++) {
         const struct roster_author *author = &self->roster.authors[a];
-        if (!author->is_found || author->other_name == ROSTER_NONE || count++ >= NAMES_SHOWN)
+        if (!(are_mistaken ? author->is_mistaken : author->is_found) ||
+            author->other_name == ROSTER_NONE || count++ >= NAMES_SHOWN)
             continue;
         buf_printf(&text, "%s%s (", count > 1 ? "; " : "", author->person.name);
         columns_put_name(self->columns, self->sheet, author->other_name, &text);
@@ -159,7 +169,7 @@ static void warn_of_names(const struct filler *self)
     }
     if (count > NAMES_SHOWN)
         buf_printf(&text, " and %zu more", count - NAMES_SHOWN);
-    if (self->columns->platform == PLATFORM_CANVAS)
+    if (self->columns->platform == PLATFORM_CANVAS && !are_mistaken)
         buf_puts(&text, self->spec->groups ? ". Check that the groups are those of this assignment"
                                            : ". For a group assignment, add --groups FILE");
     if (count > 0)
@@ -210,6 +220,7 @@ void worksheet_fill(struct sheet *sheet, const struct columns *columns,
     *out = (struct worksheet_report){.out_of = spec->gradebook.out_of ? spec->gradebook.out_of
                                                : columns->out_of      ? columns->out_of
                                                                       : summary->scale * 100};
+    out->is_filled = mem_new_array(sheet->row_count, sizeof *out->is_filled);
     roster_init(&self.roster, sheet, columns, summary, spec->groups, spec->people);
     for (enum gap gap = 0; gap < GAP_KINDS; gap++)
         if (spec->gaps.has[gap])
@@ -222,7 +233,8 @@ void worksheet_fill(struct sheet *sheet, const struct columns *columns,
         if (review_owns_warning(summary->warnings[i].kind))
             add_warning(&self, summary->warnings[i].why);
     warn_of_ids(&self);
-    warn_of_names(&self);
+    warn_of_names(&self, true);
+    warn_of_names(&self, false);
     warn_of_maximum(&self);
     for (size_t r = sheet->head + 1; r < sheet->row_count; r++)
         if (self.roster.project_of[r] != ROSTER_NONE)
@@ -243,6 +255,20 @@ void worksheet_fill(struct sheet *sheet, const struct columns *columns,
     roster_fini(&self.roster);
 }
 
+void worksheet_put(struct sheet *sheet, const struct columns *columns,
+                   const struct worksheet_report *report, struct buf *to)
+{
+    if (columns->platform != PLATFORM_CANVAS) {
+        sheet_write(sheet, to);
+        return;
+    }
+    owned_mem bool *has_row = mem_dup(report->is_filled, sheet->row_count * sizeof *has_row);
+    for (size_t r = sheet->head + 1; r < sheet->row_count && !columns_is_student(columns, sheet, r);
+         r++)
+        has_row[r] = true; /* such as "Points Possible" */
+    sheet_write_part(sheet, has_row, columns->section, columns->mark, to);
+}
+
 void worksheet_report_fini(struct worksheet_report *self)
 {
     for (size_t i = 0; i < self->note_count; i++) {
@@ -251,5 +277,6 @@ void worksheet_report_fini(struct worksheet_report *self)
         free(self->notes[i].mark);
     }
     free(self->notes);
+    free(self->is_filled);
     *self = (struct worksheet_report){0};
 }

@@ -36,7 +36,9 @@ struct worksheet_note {
 };
 
 struct worksheet_report {
-    size_t filled;        /* rows that have the evaluation's mark now */
+    size_t filled;   /* rows that have the evaluation's mark now */
+    bool *is_filled; /* for each row: whether it is one of those */
+    size_t dated;    /* Moodle's changed rows, which override the grades that were typed there */
     size_t kept_comments; /* comments that stay, because testmesh did not write them */
     uint32_t out_of;      /* the maximum that was used, in hundredths */
     struct worksheet_note *notes;
@@ -49,5 +51,10 @@ struct worksheet_report {
 void worksheet_fill(struct sheet *sheet, const struct columns *columns,
                     const struct worksheet_spec *spec, struct worksheet_report *out);
 void worksheet_report_fini(struct worksheet_report *self);
+
+/* Appends the filled worksheet. Canvas imports every cell, even an empty or outdated one, so its
+ * file has only the students' columns, that of the marks, and the filled rows. */
+void worksheet_put(struct sheet *sheet, const struct columns *columns,
+                   const struct worksheet_report *report, struct buf *to);
 
 #endif

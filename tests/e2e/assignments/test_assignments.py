@@ -73,6 +73,8 @@ def test_marks_follow_the_rules_and_no_classmate(course: Course) -> None:
     whole = course.get(f"/evaluation/{course.id}")
     assert (whole["status"], whole["assignment"]) == ("done", course.id)
     assert {project["display_name"]: project["nota"] for project in whole["projects"].values()} == marks
+    titles, *rows = csv.reader(io.StringIO(course.ask("GET", f"/evaluation/{course.id}/results.csv").body.decode()))
+    assert (titles[-1], [row[-1] for row in sorted(rows)]) == ("late_days", ["0", "2", "0"])
     conforms("Evaluation", whole)
     conforms("Assignment", course.get(f"{course.path}?student={course.students()['Ana Silva']['id']}"))
     assert course.get("/evaluation?all=1")["items"] == []

@@ -64,7 +64,7 @@ def marks_everywhere(course: Course, student: str) -> set[float | None]:
     cells = [row[column] for name, column in (("results", "mark"), ("points", "mark"), ("moodle", "Grade"),
                                               ("canvas", "Week 1"))
              for row in table_of(course, name) if student in row.values()]
-    assert len(cells) == 4
+    assert len(cells) == (4 if cells[0] else 3)  # Canvas gets no row without a mark.
     head = text_of(course, f"/evaluation/{course.id}/feedback.txt?project={student}").splitlines()[1]
     return {document["projects"][student]["mark"],
             *(row["mark"] for row in listed["students"] if row["name"] == student),

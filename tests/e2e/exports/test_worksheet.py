@@ -4,7 +4,9 @@ from __future__ import annotations
 import csv
 import io
 import json
+import re
 import subprocess
+import time
 import zipfile
 from pathlib import Path
 
@@ -45,20 +47,51 @@ def test_moodles_worksheet(node: Node, id: str, language: str, separator: str, e
     point = "." if language == "en" else ","
     for row, was in zip(rows, old, strict=True):
         mark = calculators.MARKS.get(was[1])
-        assert row[:4] + row[5:9] == was[:4] + was[5:9]
+        assert row[:4] + row[5:8] == was[:4] + was[5:8]
+        assert re.fullmatch(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ", row[8]) if mark else row[8] == was[8]
         assert row[4] == (mark.replace(".", point) if mark else was[4])
     assert rows[2][9] == COMMENT and rows[6] == old[6]
     # Once more, nothing is left to change.
     assert post(node, id, answer.body).body == answer.body
 
 
-def test_canvas_gradebook(node: Node, id: str) -> None:
-    """A student without a project keeps an empty cell."""
-    before = worksheets.canvas(NAMES, {"Week 2 (11)": "12.00", "Week 3 (12)": ""})
-    after = post(node, id, before.encode(), "?column=Week%203").body.decode()
-    wanted = [[*row[:5], calculators.MARKS.get(name, row[5]), *row[6:]]
-              for name, row in zip(["", "", *NAMES, ""], cells(before, ","), strict=True)]
-    assert cells(after, ",") == wanted
+@pytest.mark.parametrize("separator, encoding, end", [(",", "utf-8", "\n"), (";", "utf-8-sig", "\r\n"),
+                                                      ("\t", "utf-16", "\r\n")])
+def test_canvas_gets_only_our_marks(node: Node, id: str, separator: str, encoding: str, end: str) -> None:
+    """The gradebook has changed since its download. Eva has no project, and Rui is excused."""
+    before = worksheets.canvas(NAMES, {"Week 2 (11)": "12", "Week 3 (12)": "", "Essay (13)": ""}, separator)
+    before = re.sub(r"(Rui.*12.)", r"\1EX", before).replace("\n", end)
+    after = post(node, id, before.encode(encoding), "?column=Week%203").body.decode(encoding)
+    grades = {("41234", "Essay (13)"): "9", ("41239", "Week 3 (12)"): "7", ("41235", "Week 3 (12)"): "EX"}
+    marks = {(str(number), "Week 3 (12)"): calculators.MARKS[name].replace(".", "," if separator == ";" else ".")
+             for number, name in enumerate(calculators.PUPILS, worksheets.FIRST_ID)}
+    assert worksheets.import_canvas(cells(after, separator), grades) == marks | grades
+    assert cells(after, separator)[0] == ["Student", "ID", "SIS Login ID", "Section", "Week 3 (12)"]
+    assert cells(after, separator)[1][0] == "    Points Possible" and after.count(end) == after.count("\n") == 6
+
+
+@pytest.mark.parametrize("language", ["en", "de", "moodle.csv"])
+def test_moodle_takes_a_second_upload(node: Node, language: str) -> None:
+    id = node.submit(calculators.download(), fields=[calculators.tests()])
+    node.wait_done(id)
+    time.sleep(1)  # the end of the evaluation is not the time of the export
+
+    def export() -> list[list[str]]:
+        if language == "moodle.csv":
+            return [row[:3] for row in cells(node.get(f"/evaluation/{id}/moodle.csv").body.decode(), ",")[1:]]
+        table = post(node, id, worksheets.moodle(NAMES, language).encode()).body.decode()
+        return [[row[0], row[4].replace(",", "."), row[8]] for row in cells(table, ",")[1:]]
+
+    # Moodle allows a row to be 60 s older than the grade, so this grade is just not too new.
+    grades = {"41235": ("5.00", int(time.time()) + 60)}
+    assert worksheets.import_moodle(export(), grades)["41235"][0] == "13.33"
+
+
+def test_rows_with_other_ids_stay_empty(node: Node, id: str) -> None:
+    table = worksheets.moodle(["Rui Costa", "Ana Silva", *NAMES[2:]]).encode()
+    assert [row[4] for row in cells(post(node, id, table).body.decode(), ",")[1:4]] == [
+        "", "", calculators.MARKS[NAMES[2]]]
+    assert "Ana Silva (Rui Costa); Rui Costa (Ana Silva)" in post(node, id, table, "?report=1").json()["warnings"][0]
 
 
 def test_which_assignment_is_asked_where_it_is_not_clear(node: Node, id: str) -> None:
@@ -75,7 +108,7 @@ def test_who_is_left_out_is_named(node: Node, id: str) -> None:
     assert report == {"filled": 2, "column": "Grade", "comments": "Feedback comments", "kept_comments": 0,
                       "without_row": ["Inês Reis", "Max Lopes", "Zoé Müller"], "without_mark": [],
                       "without_project": ["Eva Dias"], "out_of": 20, "warnings": [], "changed": [], "kept": [],
-                      "excused": [], "locked": [], "capped": []}
+                      "excused": [], "locked": [], "capped": [], "dated": 2, "partial": False}
 
 
 def test_students_are_known_by_name_address_or_login(node: Node) -> None:
@@ -117,6 +150,7 @@ def test_the_client_lists_changes_and_keeps_a_copy(node: Node, id: str, tmp_path
     assert ',Rui Costa,rui.costa@uni.example,Submitted for grading - ,13.33,20.00,Yes,' in file.read_text("utf-8")
     assert file.stat().st_mode & 0o777 == 0o640 and zipfile.is_zipfile(tmp_path / "texts.zip")
     assert 'filled in for 5: "Grade" and "Feedback comments"' in done.stderr
+    assert "override grades that were typed in Moodle" in done.stderr
     assert "changed: Ana Silva: 12.00 -> 20.00\n" in done.stderr and "without a project: Eva Dias" in done.stderr
     assert [path.read_text("utf-8") for path in sorted(tmp_path.glob("*.bak*"))] == ["earlier", before]
     again = export(node, id, tmp_path, "--keep-marks", "-o", "new.csv")
@@ -137,8 +171,10 @@ def test_an_output_leaves_the_input_and_feedback_has_its_maximum(node: Node, id:
 def test_the_client_sends_canvas_groups(node: Node, id: str, tmp_path: Path) -> None:
     (tmp_path / "grades.csv").write_text(worksheets.canvas(NAMES, {"Week 3 (12)": ""}), encoding="utf-8")
     (tmp_path / "groups.csv").write_text("name,canvas_user_id,group_name\nRui,41235,Owls\nEva,41239,Owls\n")
+    refused = export(node, id, tmp_path, "--groups", "groups.csv")
+    assert refused.returncode == 4 and "-o" in refused.stderr and len(list(tmp_path.iterdir())) == 2
     done = export(node, id, tmp_path, "--groups", "groups.csv", "-o", "-")
-    assert '"Dias, Eva",41239,eva.dias,TP1,13.33,' in done.stdout, done.stderr
+    assert '"Dias, Eva",41239,eva.dias,TP1,13.33\n' in done.stdout, done.stderr
     assert done.stderr.startswith("warning: no id matched")
 
 

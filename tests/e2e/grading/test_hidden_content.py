@@ -122,9 +122,9 @@ def read_routes(course: Course, evaluation: str, project: str) -> dict[str, str]
     return {url: read(course, url, project) for url in urls}
 
 
-def read_exports(course: Course, project: str) -> dict[str, str]:
+def read_exports(course: Course, roster: str, project: str) -> dict[str, str]:
     base = f"/evaluation/{course.id}/"
-    sheet = course.ask("POST", base + "worksheet", [("worksheet", "w.csv", worksheets.moodle(list(course.links)))])
+    sheet = course.ask("POST", base + "worksheet", [("worksheet", "w.csv", roster)])
     return {"worksheet": sheet.body.decode(), **{name: read(course, f"{base}{name}?project={project}") for name in (
         "feedback.txt", "feedback.zip", "gradescope.json", "moodle.csv")}}
 
@@ -151,7 +151,8 @@ def decode(tests: list[dict[str, Any]]) -> list[bool]:
 @pytest.mark.parametrize("kind", ASSIGNMENTS)
 def test_nothing_of_the_complete_run_reaches_a_student_but_its_published_results(school: Node, kind: str) -> None:
     tests, students = ASSIGNMENTS[kind]
-    course = Course.create(school, STAFF, tests, worksheets.moodle(list(students)))
+    roster = worksheets.moodle(list(students))
+    course = Course.create(school, STAFF, tests, roster)
     attempts = {}
     for name, files in students.items():
         attempts[name] = course.hand_in(name, files)["evaluation"]
@@ -178,9 +179,9 @@ def test_nothing_of_the_complete_run_reaches_a_student_but_its_published_results
 
     course.change(published=True)
     for name, attempt in attempts.items():
-        assert not list_leaks({**read_routes(course, attempt, name), **read_exports(course, name)}), name
+        assert not list_leaks({**read_routes(course, attempt, name), **read_exports(course, roster, name)}), name
     assert decode(list_tests(course, spy + "/tests?project=Spy", "Spy")) == BITS
-    for name, text in {**read_exports(course, "Spy"), "tests": read(course, spy + "/tests", "Spy")}.items():
+    for name, text in {**read_exports(course, roster, "Spy"), "tests": read(course, spy + "/tests", "Spy")}.items():
         assert DIFFERS in text and re.search("I found (<>|&lt;&gt;)", text), name
     assert "...F" in read(course, log, "Spy") and "F.FF" in read(course, log)
     assert SECRET in read(course, f"/evaluation/{course.id}/matrix?failures=1")

@@ -143,6 +143,11 @@ def test_a_restart_without_peers(pair: Mesh) -> None:
     assert is_stale(whole) and read(whole, course) == before
     assert "could not compare its data" in course.read()["warnings"][0]
     assert course.get(f"/evaluation/{course.id}")["warnings"][0]["kind"] == "stale"
+    sheet = [("worksheet", "grades.csv", "Name,Mark\nAna,\n")]
+    for method, table, body in ("GET", "moodle.csv", None), ("GET", "canvas.csv", None), ("POST", "worksheet", sheet):
+        refused, forced = (course.ask(method, f"/evaluation/{course.id}/{table}{query}", body)
+                           for query in ("", "?force=1"))
+        assert (refused.status, forced.status) == (409, 200) and b"testmesh retire" in refused.body
     assert "out of date" in client(whole, "ls").communicate(timeout=WAIT_S)[1]
     assert "could not compare its data" in client(whole, "mesh").communicate(timeout=WAIT_S)[0]
     assert ask(half, STAFF, "GET", "/stats").status == 503

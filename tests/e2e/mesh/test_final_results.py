@@ -100,7 +100,7 @@ def test_a_minority_says_so_and_gives_way(tmp_path: Path) -> None:
         assert kinds(mesh[2], committed.id) == ["provisional"]
         assert REPLACED in client(mesh[2], "show", committed.id)
         exports = [f"/evaluation/{committed.id}/{name}"
-                   for name in ("results.csv", "junit.xml", "moodle.csv", "gradescope.json?project=coin")]
+                   for name in ("results.csv", "junit.xml", "moodle.csv?force=1", "gradescope.json?project=coin")]
         assert [path for path in exports if REPLACED.encode() in mesh[2].get(path).body] == exports
         committed.check_that_it_stays([])
         assert [path for path in exports if REPLACED.encode() in mesh[2].get(path).body] == []

@@ -75,9 +75,10 @@ def test_a_leaving_node_hands_its_files_over(tmp_path: Path) -> None:
 
 def check_missing_details(node: Node, id: str) -> None:
     note = "the details of some tests are not available"
-    for path, words in (("results.csv?tests=1", note), ("moodle.csv", note), ("gradescope.json?project=s1", note),
-                        ("junit.xml", "on no reachable node"), ("feedback.txt?project=s1", "not available"),
-                        ("tests", '"missing":[{'), ("matrix", '"waiting":2')):
+    for path, words in (("results.csv?tests=1", note), ("moodle.csv?force=1", note),
+                        ("gradescope.json?project=s1", note), ("junit.xml", "on no reachable node"),
+                        ("feedback.txt?project=s1", "not available"), ("tests", '"missing":[{'),
+                        ("matrix", '"waiting":2')):
         answer = node.get(f"/evaluation/{id}/{path}")
         assert answer.status == 200 and words in answer.body.decode(), (path, answer)
         assert int(answer.headers["missing-details"]) > 0, path

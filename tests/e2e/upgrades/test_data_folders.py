@@ -2,6 +2,8 @@
 from __future__ import annotations
 
 import contextlib
+import csv
+import io
 import re
 import subprocess
 from pathlib import Path
@@ -50,6 +52,8 @@ def marks(document: Any) -> dict[str, float | None]:
 def assert_reads_the_same(node: Node, archive: str, responses: Responses) -> None:
     for path, before in responses.items():
         pair = [before, read(node, path)]
+        if ".csv" in path:  # A table may gain columns, as a document may gain fields.
+            pair = [list(csv.DictReader(io.StringIO(table, newline=""))) for table in pair]
         assert_kept(*(pair if format_of(archive) >= SAME_MARKING else without_advice(pair)), path)
 
 

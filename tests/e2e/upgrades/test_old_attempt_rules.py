@@ -1,6 +1,8 @@
 """An assignment with attempt rules 1 and an adjusted mark, in the data folder of an earlier release."""
 from __future__ import annotations
 
+import csv
+import io
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from typing import Any
@@ -9,6 +11,7 @@ import calculators
 import pytest
 import released
 from course import STAFF, Course, token_options
+from data_folders import assert_kept
 from node import PROGRAM, Node
 
 pytestmark = pytest.mark.ci
@@ -37,7 +40,8 @@ def read_results(course: Course) -> dict[str, Any]:
     projects, table = course.get(path)["projects"], course.ask("GET", path + "/results.csv?tests=1")
     assert table.status == 200, table
     return {"marks": {name: [row.get(key) for key in ("nota", "mark", "adjustment")] for name, row in projects.items()},
-            "table": table.body, "code": course.get(path + "/code/Rui/calc.py")["text"]}
+            "table": list(csv.DictReader(io.StringIO(table.body.decode(), newline=""))),
+            "code": course.get(path + "/code/Rui/calc.py")["text"]}
 
 
 def hours_ago(hours: int) -> str:
@@ -72,5 +76,5 @@ def test_a_data_folder_opens_with_the_same_marks(tmp_path: Path) -> None:
         node.stop()
         node.program = PROGRAM
         node.start()
-        assert read_results(course) == before
+        assert_kept(before, read_results(course))
         check_switching(course)

@@ -196,3 +196,29 @@ def test_forgotten_tests_and_a_folder_of_them(chromium: Browser, node: Node, tmp
         press(page, "Run")
         page.get_by_text(sign).wait_for()
     chromium.check_quiet()
+
+
+def test_stale_marks_are_exported_only_on_demand(chromium: Browser, node: Node, tmp_path: pathlib.Path) -> None:
+    def make_stale(route: Any) -> None:
+        response = route.fetch()
+        route.fulfill(response=response, headers=response.headers | {"May-Be-Stale": "1"})
+
+    id = node.submit(calculators.download(), fields=[calculators.tests()])
+    node.wait_done(id)
+    (tmp_path / "grades.csv").write_text(worksheets.moodle(["Ana Silva"]))
+    page = chromium.open(f"http://{node.address}/")
+    page.route(lambda url: "/events" not in url and "/worksheet" not in url, make_stale)
+    page.goto(f"http://{node.address}/run/{id}")
+    page.get_by_text("Marks and feedback").click()
+    page.get_by_role("link", name="Marks for Moodle").click()
+    with page.expect_download() as started:
+        press(page, "Export them anyway")
+    assert started.value.url.endswith("/moodle.csv?bom=1&force=1")
+    page.get_by_text("Marks and feedback").click()
+    press(page, "Fill in a worksheet …")
+    choose(page, "Worksheet", tmp_path / "grades.csv")
+    page.get_by_label("Export them anyway").check()
+    with page.expect_request("**/worksheet?force=1&report=1"):
+        press(page, "Fill in")
+    page.get_by_text("override grades that were typed in Moodle").wait_for()
+    chromium.check_quiet()

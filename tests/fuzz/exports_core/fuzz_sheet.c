@@ -38,7 +38,7 @@ static void check_fill(const struct sheet *sheet, const struct columns *columns)
         const char *cell = sheet_text(&copy, copy.changes[i].row, columns->mark);
         assert(!columns_is_excused(cell) && (!spec.keeps_marks || columns_is_unmarked(cell)));
     }
-    sheet_write(&copy, &out);
+    worksheet_put(&copy, columns, &report, &out);
     worksheet_report_fini(&report);
     sheet_fini(&copy);
 }

@@ -58,7 +58,7 @@ static int fill(const char *table, struct summary_project *projects, size_t coun
         (asked.groups && groups_read(&groups, asked.groups, strlen(asked.groups), &err)))
         return err.code;
     worksheet_fill(&sheet, &columns,
-                   &(struct worksheet_spec){.gradebook = {.summary = &summary},
+                   &(struct worksheet_spec){.gradebook = {.summary = &summary, .exported_at = "-"},
                                             .groups = asked.groups ? &groups : NULL,
                                             .keeps_marks = asked.keeps_marks},
                    &report);
@@ -214,6 +214,18 @@ static void different_ids_never_match(void **unused)
     assert_true(has_note(WORKSHEET_WARNING, "Ana (Eva)"));
     asked.column = "Mark"; /* a school's own numbers are not Moodle's */
     changes("Number,Name,Mark\nup1,Ana,{>10.00}\nup9,Eva,\n", pupils, 1, 0);
+}
+
+static void a_row_with_anothers_name_stays_empty(void **unused)
+{
+    (void)unused;
+    struct summary_project pupils[] = {project("Ana", "Ana_1_assignsubmission_file"),
+                                       project("Rui", "Rui_2_assignsubmission_file"),
+                                       project("Rui_3", "Rui_3_assignsubmission_file")};
+    changes(PLAIN "Participant 1,Rui,,10,Yes\nParticipant 2,Ana,,10,Yes\n"
+                  "Participant 3,Rui,{>5.00},10,Yes\n",
+            pupils, 3, 2);
+    assert_true(has_note(WORKSHEET_WARNING, "assignment? Ana (Rui); Rui (Ana)"));
 }
 
 static void existing_marks_are_listed_or_kept(void **unused)
@@ -389,6 +401,7 @@ int main(void)
         CASE(a_members_folder_has_the_participants_id),
         CASE(groups_with_the_same_letters_are_not_guessed),
         CASE(different_ids_never_match),
+        CASE(a_row_with_anothers_name_stays_empty),
         CASE(existing_marks_are_listed_or_kept),
         CASE(a_worksheet_may_have_been_edited),
         CASE(the_only_column_of_grades_needs_no_option),
