@@ -182,8 +182,8 @@ static int check_options(const struct export_options *self, struct err *err)
                        "--project or -o -");
     if (is_same_file(self->output, self->into) || is_same_file(self->output, self->groups))
         return err_set(err, ERR_INVALID,
-                       "-o %s would overwrite an input; without -o, the worksheet is filled in "
-                       "place and a copy is kept",
+                       "-o %s would overwrite an input; name another file. Without -o, a worksheet "
+                       "that is not Canvas's is filled in place, and a copy is kept",
                        self->output);
     return 0;
 }

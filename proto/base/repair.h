@@ -1,5 +1,5 @@
-/* repair: what a change to a project's declared set-up means for the verdict on its own tests. The
- * tests run after any repair, and keep their nota. */
+/* repair: a change that testmesh makes to a project's declared set-up. The project's own tests
+ * still run and get a nota, but the kind of repair decides whether the project can pass. */
 #ifndef PROTO_BASE_REPAIR_H
 #define PROTO_BASE_REPAIR_H
 
