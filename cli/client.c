@@ -233,9 +233,11 @@ int client_submit(struct http_client *http, const struct client_upload *upload, 
     struct http_part parts[PARTS_MAX];
     owned_answer answer = {0};
     owned_buf repositories = BUF_INIT;
-    owned_mem char *path = upload->rerun_of != NULL
-                               ? mem_printf("/evaluation/%s/rerun", upload->rerun_of)
-                               : mem_strdup(upload->is_check ? "/check" : "/evaluation");
+    const char *query = upload->is_forced ? "?force=1" : "";
+    owned_mem char *path =
+        upload->rerun_of != NULL
+            ? mem_printf("/evaluation/%s/rerun%s", upload->rerun_of, query)
+            : mem_printf("%s%s", upload->is_check ? "/check" : "/evaluation", query);
     struct http_request request = {.method = "POST", .path = path, .timeout_ms = CLIENT_UPLOAD_STALL_MS};
     if (upload->url_count > 0)
         put_repositories(upload, &repositories);

@@ -52,6 +52,7 @@ struct client_upload {
     const char *tests;    /* a zip that is laid over every project; NULL: none */
     const char *solution; /* an archive of the model solution; NULL: none */
     bool is_check;        /* only the control runs: no `zip` and no `urls` */
+    bool is_forced;       /* the node refuses nothing as a slip */
     const char *name;     /* of the evaluation; NULL: none */
     const char *by;       /* who asks for it; NULL: nobody says */
     const char *options;  /* JSON; NULL: none */

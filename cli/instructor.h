@@ -37,6 +37,13 @@
         .offset = offsetof(type_, trusts_tests)                                                    \
     }
 
+#define INSTRUCTOR_FORCE_ROW(type_)                                                                \
+    {                                                                                              \
+        .flag = "force", .type = OPT_BOOL,                                                         \
+        .help = "Go ahead although the node has refused the command as a likely mistake",          \
+        .offset = offsetof(type_, is_forced)                                                       \
+    }
+
 #define INSTRUCTOR_PYTHON_ROW(type_)                                                               \
     {                                                                                              \
         .flag = "python", .type = OPT_STRING, .metavar = "VERSION", .refuses_repeat = true,        \

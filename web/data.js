@@ -1,7 +1,8 @@
 // The HTTP client of all pages. It sends requests and uploads to the node, throws error responses as a Refusal, and
 // keeps pages up to date as results change.
-import { byId, state } from './text.js';
+import { byId, isolated, make, state } from './text.js';
 import { logIn } from './account.js';
+import { dialog } from './form.js';
 import { gitOf, isSameRepository } from './repository.js';
 
 /** A problem document. */
@@ -11,7 +12,7 @@ export class Refusal extends Error {
     super(problem.notes?.length ? `${detail}. ${problem.notes.join(' ')}` : detail);
     this.status = status;
     this.code = problem.code;
-    this.hint = problem.advice ?? problem.hint;
+    this.hint = this.code === 'slip' ? 'Nothing has changed.' : (problem.advice ?? problem.hint);
     this.fields = problem.errors ?? [];
   }
 }
@@ -48,6 +49,16 @@ async function afterCatchingUp(again) {
   return again().finally(() => live(''));
 }
 
+export const forced = path => `${path}${path.includes('?') ? '&' : '?'}force=1`;
+
+/** Throws the refusal, unless it is of a likely mistake and the user confirms. Then `again` repeats the request. */
+async function refuse(refusal, again) {
+  const text = make('p', {}, isolated(refusal.message.replace(/[^.?!]$/, '$&.')));
+  if (refusal.code === 'slip' && (await dialog('Is this what you want?', text, 'Go ahead', () => {}, 'Cancel')))
+    return again();
+  throw refusal;
+}
+
 export const isStale = () => mayBeStale;
 
 function noteStale(answer) {
@@ -79,7 +90,10 @@ async function exchange(path, { method = 'GET', json, body, headers = {}, asFile
   const value = isJson ? await answer.json() : await answer.text();
   if (value?.code === 'catching-up')
     return afterCatchingUp(() => exchange(path, { method, body, headers, asFile, once }));
-  if (!answer.ok) throw new Refusal(answer.status, isJson ? value : {});
+  if (!answer.ok)
+    return refuse(new Refusal(answer.status, isJson ? value : {}), () =>
+      exchange(forced(path), { method, body, headers }),
+    );
   const tag = answer.headers.get('ETag');
   if (tag && method === 'GET') known.set(path, { tag, value });
   return value;
@@ -107,7 +121,12 @@ export const upload = (path, body, { progress, key, signal }) =>
         resolve(upload(path, body, { progress, key, signal }));
       else if (request.response?.code === 'catching-up')
         resolve(afterCatchingUp(() => upload(path, body, { progress, key, signal })));
-      else reject(new Refusal(request.status, request.response ?? {}));
+      else
+        resolve(
+          refuse(new Refusal(request.status, request.response ?? {}), () =>
+            upload(forced(path), body, { progress, key, signal }),
+          ),
+        );
     };
     request.onerror = () =>
       reject(

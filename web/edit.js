@@ -1,7 +1,7 @@
 // Sends the staff's edits of an assignment. Each edit goes to the node as a dry run first, and is applied once the user
 // has seen its effects.
 import { address, byName, isolated, joined, make, mark, plural, quiet, table } from './text.js';
-import { ask } from './data.js';
+import { ask, forced } from './data.js';
 import { dialog, explain } from './form.js';
 
 const row = change =>
@@ -78,8 +78,9 @@ export class Edits {
     this.took = took;
   }
 
+  /** The question about a likely mistake comes with the edit itself, when the user has seen its effects. */
   preview({ path, send }) {
-    return send(`${this.base}/preview${path}`);
+    return send(forced(`${this.base}/preview${path}`));
   }
 
   async apply({ path, send, url = this.base + path }) {

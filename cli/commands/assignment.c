@@ -41,7 +41,7 @@ struct assignment_options {
     int groups;
     struct opt_list solution;
     int64_t scale;
-    bool trusts_tests;
+    bool trusts_tests, is_forced;
     uint64_t test_timeout_ms;
     char *python;
     char *name, *deadline, *time_zone, *late, *attempts, *closes, *attempt_rules;
@@ -73,6 +73,7 @@ static const struct opt_row rows[] = {
     INSTRUCTOR_SOLUTION_ROW(struct assignment_options),
     INSTRUCTOR_SCALE_ROW(struct assignment_options),
     INSTRUCTOR_TRUST_ROW(struct assignment_options),
+    INSTRUCTOR_FORCE_ROW(struct assignment_options),
     INSTRUCTOR_TEST_TIMEOUT_ROW(struct assignment_options, ""),
     INSTRUCTOR_PYTHON_ROW(struct assignment_options),
     TEXT_ROW("name", name, "TEXT", "With set: a new name"),
@@ -169,12 +170,12 @@ struct invocation {
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
-/* Returns "/assignments/ID" followed by `rest`, or "/assignments" if there is no assignment yet.
+/* Returns "/assignments/ID", without the id if there is no assignment yet, followed by `rest`.
  * The caller frees it. */
 static char *assignment_path(const struct invocation *self, const char *rest)
 {
     const char *id = json_in_str(self->assignment, "id", NULL);
-    return id != NULL ? mem_printf("/assignments/%s%s", id, rest) : mem_strdup("/assignments");
+    return mem_printf("/assignments%s%s%s", id != NULL ? "/" : "", id != NULL ? id : "", rest);
 }
 
 /* Sends a request whose path is relative to the assignment, and stores the response in
@@ -201,6 +202,9 @@ static int send_edit(struct invocation *self, struct http_request request, struc
 {
     owned_buf out = BUF_INIT;
     void (*print)(const json_t *) = self->assignment != NULL ? edit_print : edit_print_notes;
+    owned_mem char *path =
+        mem_printf("%s%s", request.path, self->options->is_forced ? "?force=1" : "");
+    request.path = path;
     if (self->options->is_dry_run)
         return preview_edit(self, request, err);
     if (request_assignment(self, request, err) != 0)
@@ -662,7 +666,7 @@ static int delete_assignment(struct invocation *self, struct err *err)
 
 /* ---- choosing the command -------------------------------------------------------------------- */
 
-#define TESTS_FLAGS " solution scale trust-tests test-timeout python timeout "
+#define TESTS_FLAGS " solution scale trust-tests force test-timeout python timeout "
 #define RULES_FLAGS " deadline closes time-zone late attempts counts max-size "
 
 static const struct command {
@@ -692,14 +696,15 @@ static const struct command {
     {"restore", "ASSIGNMENT STUDENT NUMBER", 3, " dry-run ", restore_attempt,
      "Restores a discarded attempt."},
     {"revoke", "ASSIGNMENT STUDENT", 2, " base ", revoke_link, "Replaces the link of one student."},
-    {"roster", "ASSIGNMENT FILE", 2, " dry-run ", add_roster, "Adds the students of a roster."},
+    {"roster", "ASSIGNMENT FILE", 2, " dry-run force ", add_roster,
+     "Adds the students of a roster."},
     {"add", "ASSIGNMENT DOWNLOAD", 2, " dry-run ", add_download,
      "Adds the hand-ins of a course platform's download."},
     {"tests", "ASSIGNMENT PATH", 2, " dry-run" TESTS_FLAGS, change_tests,
      "Replaces the tests, and marks the hand-ins again. Exit codes are those of `check`."},
     {"retry", "ASSIGNMENT", 1, " dry-run ", retry_attempts,
      "Runs attempts again after faults of the mesh."},
-    {"publish", "ASSIGNMENT", 1, " dry-run close ", publish_marks,
+    {"publish", "ASSIGNMENT", 1, " dry-run close force ", publish_marks,
      "Shows the students their marks."},
     {"unpublish", "ASSIGNMENT", 1, " dry-run ", unpublish_marks, "Undoes publish."},
     {"rm", "ID", 1, "", delete_assignment,

@@ -23,7 +23,7 @@ struct check_options {
     char *python;
     uint64_t test_timeout_ms;
     int64_t scale;
-    bool trusts_tests;
+    bool trusts_tests, is_forced;
 };
 
 static const struct opt_row rows[] = {
@@ -32,6 +32,7 @@ static const struct opt_row rows[] = {
     INSTRUCTOR_TEST_TIMEOUT_ROW(struct check_options, ""),
     INSTRUCTOR_SCALE_ROW(struct check_options),
     INSTRUCTOR_TRUST_ROW(struct check_options),
+    INSTRUCTOR_FORCE_ROW(struct check_options),
     INSTRUCTOR_PYTHON_ROW(struct check_options),
     SECRETS_ROW(struct check_options),
     VERB_TIMEOUT_ROW(struct check_options, "Give up after this time"),
@@ -130,7 +131,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
     (void)parts;
     const struct check_options *self = options;
     struct err err = ERR_INIT;
-    struct client_upload upload = {.is_check = true, .patience_ms = self->shared.timeout_ms};
+    struct client_upload upload = {
+        .is_check = true, .is_forced = self->is_forced, .patience_ms = self->shared.timeout_ms};
     owned_instructor instructor = {0};
     owned_buf env = BUF_INIT;
     owned_buf run_options = BUF_INIT;

@@ -18,7 +18,7 @@ struct rerun_options {
     char *changed;
     char *tests;
     struct opt_list solution;
-    bool trusts_tests;
+    bool trusts_tests, is_forced;
     struct opt_list included;
     char *by;
     struct opt_list env;
@@ -52,6 +52,7 @@ static const struct opt_row rows[] = {
      .offset = offsetof(struct rerun_options, tests)},
     INSTRUCTOR_SOLUTION_ROW(struct rerun_options),
     INSTRUCTOR_TRUST_ROW(struct rerun_options),
+    INSTRUCTOR_FORCE_ROW(struct rerun_options),
     WITHHELD_INCLUDE_ROW(struct rerun_options),
     {.flag = "by",
      .type = OPT_STRING,
@@ -135,7 +136,8 @@ static int run(const void *options, const struct opt_list *operands, const struc
     owned_http *http =
         self->wait ? verb_connect(&self->shared, &err) : http_open_checked(self->shared.node, &err);
     owned_mem char *id = resolve_evaluation(http, &self->shared, operands->items[0], &err);
-    struct client_upload upload = {.rerun_of = id, .options = buf_str(&request)};
+    struct client_upload upload = {
+        .rerun_of = id, .options = buf_str(&request), .is_forced = self->is_forced};
     char *changed = self->changed;
     const struct opt_list submissions = {.items = &changed, .count = changed != NULL};
     owned_instructor instructor = {0};

@@ -34,7 +34,7 @@ struct run_options {
     uint64_t module_timeout_ms;
     uint64_t test_timeout_ms;
     int64_t scale;
-    bool trusts_tests;
+    bool trusts_tests, is_forced;
     int layout;
     int own_tests;
     bool strict_requirements;
@@ -110,6 +110,7 @@ static const struct opt_row rows[] = {
     INSTRUCTOR_TEST_TIMEOUT_ROW(struct run_options, "none; with --tests "),
     INSTRUCTOR_SCALE_ROW(struct run_options),
     INSTRUCTOR_TRUST_ROW(struct run_options),
+    INSTRUCTOR_FORCE_ROW(struct run_options),
     {.section = "How the tests run",
      .flag = "strict-requirements",
      .type = OPT_BOOL,
@@ -521,7 +522,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     const struct run_options *self = options;
     struct err err = ERR_INIT;
     __attribute__((cleanup(sources_fini))) struct sources sources = {
-        .upload = {.name = self->name, .by = self->by}};
+        .upload = {.name = self->name, .by = self->by, .is_forced = self->is_forced}};
     if (collect(&sources, self, operands, &err) != 0)
         return verb_fail(&err);
     owned_http *http =

@@ -48,6 +48,12 @@ void request_user(const struct backend *backend, const struct http_exchange *x, 
 
 bool request_is_dry_run(const struct request *self) { return route_of(self->x)->is_dry_run; }
 
+bool request_is_forced(const struct request *self)
+{
+    const char *value = http_query(self->x, "force");
+    return value && strcmp(value, "1") == 0;
+}
+
 enum audience request_audience(const struct request *self)
 {
     if (!self->viewer.is_student)

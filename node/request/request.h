@@ -55,6 +55,10 @@ void request_user(const struct backend *backend, const struct http_exchange *x, 
 /* Returns `is_dry_run` of the request's route. `self->x` must not be NULL. */
 bool request_is_dry_run(const struct request *self);
 
+/* Says whether the query has force=1, which carries out a request that looks like a slip. A slip
+ * is otherwise refused with ERR_CONFLICT "slip". `self->x` must not be NULL. */
+bool request_is_forced(const struct request *self);
+
 /* Says whether this node serves a route at all: a worker serves only a few. */
 bool request_is_served(const struct backend *backend, const struct route *route);
 

@@ -34,6 +34,7 @@ struct submit_input {
     enum submit_kind kind;
     const struct submit_stage *const *stages; /* static; NULL for the usual stages of `kind` */
     bool is_dry_run; /* ends as SUBMIT_PREVIEWED, with nothing stored or announced */
+    bool is_forced;  /* request_is_forced() */
     struct viewer viewer;
     uint64_t who;            /* the submitter's id, for fair scheduling (submitter.h) */
     struct hash digest;      /* a hash of the request, which tells a retry from another request */

@@ -287,6 +287,7 @@ struct assignment_request *assignment_request_open(const struct request *request
     struct submit_input *input = submit_job_input(job);
     input->kind = kind;
     input->is_dry_run = request_is_dry_run(request);
+    input->is_forced = request_is_forced(request);
     input->viewer = request->viewer;
     input->who = submitter.id;
     struct assignment_request *self = assignment_request_new(request, id);
