@@ -743,7 +743,7 @@ As the instructor, open $url and log in with the first word of $own_tokens, or:
     export TESTMESH_NODE=$url TESTMESH_TOKEN=\$(cut -d ' ' -f 1 $(printf %q "$own_tokens"))
     alias testmesh=$(alias_value)
     testmesh assignment show example
-    testmesh assignment publish example
+    testmesh assignment publish example --close
 The nodes want a token until you delete $own_tokens and run ./boot.sh start.
 END
     tell_no_sandbox

@@ -1,8 +1,8 @@
 // The HTTP client of all pages. It sends requests and uploads to the node, throws error responses as a Refusal, and
 // keeps pages up to date as results change.
-import { byId, isolated, make, state } from './text.js';
+import { byId, isolated, make, state, withFields } from './text.js';
 import { logIn } from './account.js';
-import { dialog } from './form.js';
+import { dialog, explain } from './form.js';
 import { gitOf, isSameRepository } from './repository.js';
 
 /** A problem document. */
@@ -53,7 +53,7 @@ export const forced = path => `${path}${path.includes('?') ? '&' : '?'}force=1`;
 
 /** Throws the refusal, unless it is of a likely mistake and the user confirms. Then `again` repeats the request. */
 async function refuse(refusal, again) {
-  const text = make('p', {}, isolated(refusal.message.replace(/[^.?!]$/, '$&.')));
+  const text = make('p', {}, isolated(withFields(explain({ message: refusal.message }))));
   if (refusal.code === 'slip' && (await dialog('Is this what you want?', text, 'Go ahead', () => {}, 'Cancel')))
     return again();
   throw refusal;

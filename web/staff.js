@@ -1,6 +1,6 @@
 // The staff's commands on an assignment's page that act on the whole assignment. Commands for one student are in
 // student.js.
-import { address, button, isolated, make, quiet } from './text.js';
+import { CLOSE, address, button, isolated, make, quiet } from './text.js';
 import { ask } from './data.js';
 import { dialog, input, valuesOf } from './form.js';
 import { submissionsDrop } from './drop.js';
@@ -11,7 +11,7 @@ import { deleteAndLeave, put } from './edit.js';
 import { ruleFields, settingsOf } from './rules.js';
 
 function publishMarks(edits, it) {
-  const offer = input('closes', 'Also close hand-ins now (extensions stay)', { type: 'checkbox' });
+  const offer = input('closes', `${CLOSE} (extensions stay)`, { type: 'checkbox' });
   const json = () => ({ published: true, ...(offer.querySelector(':checked') && { closes: 'now' }) });
   edits.confirm(
     'Publish the marks',

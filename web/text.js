@@ -154,11 +154,13 @@ const withControls = text =>
 // Advice for a new evaluation, in the words of its form. It goes by the names of options and by codes.
 export const PACKAGES = 'Further packages';
 export const TOKEN = 'Access token';
+export const CLOSE = 'Also close hand-ins now';
 export const withFields = text =>
   text
     .replace(/--with (?!PACKAGE)(\w[\w.-]*)/g, `$1 in “${PACKAGES}”`)
     .replace(/--with\b(?: PACKAGE)?/g, `“${PACKAGES}”`)
     .replace(/a token(?= \(repo-not-found\))/, `an “${TOKEN}”`)
+    .replace(/--close\b/, `“${CLOSE}”`)
     .replace(/auth_token/, `“${TOKEN}”`);
 
 /** The clause with which the message of each failed import advises a package. */

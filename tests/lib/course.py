@@ -77,6 +77,10 @@ class Course:
         answer = self.ask("PUT", self.path, settings)
         assert answer.status == 200, answer
 
+    def publish(self, published: bool = True) -> None:
+        """Also while students can hand in."""
+        assert self.ask("PUT", self.path + "?force=1", {"published": published}).status == 200
+
     def send(self, student: str, files: dict[str, str], **headers: str) -> Answer:
         return self.ask("POST", "/attempts", [("file", name, text) for name, text in files.items()], student, **headers)
 

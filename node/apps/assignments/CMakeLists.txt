@@ -1,7 +1,7 @@
 # Pure: what an assignment's facts say, and which attempts count.
 testmesh_room(assignments_core
     SOURCES admission.c assignment.c class_doc.c edits.c enrolment.c derived_doc.c duplicates.c impact.c ledger.c
-            moves.c pairing.c reasons.c repeats.c settings.c standing.c student_link.c no_mark_text.c
+            moves.c pairing.c reasons.c repeats.c settings.c slips.c standing.c student_link.c no_mark_text.c
     USES auth_core exports_core store_core wire_core)
 
 # Pure: the stages that assignments add to a submission.

@@ -6,6 +6,7 @@
 #include "node/apps/accounts/account_request.h"
 #include "node/apps/assignments/classes.h"
 #include "node/apps/assignments/no_mark_text.h"
+#include "node/apps/assignments/slips.h"
 #include "node/apps/exports/sheet.h"
 #include "node/report/reviews.h"
 #include "node/submit/admit.h"
@@ -119,6 +120,7 @@ struct assignment_request *assignment_request_new(const struct request *request,
     struct assignment_request *self = pending_new(request, &kind, sizeof *self);
     self->id = id;
     self->is_dry_run = request_is_dry_run(request);
+    self->is_forced = request_is_forced(request);
     self->edits.now_ms = account_next_rev(request->backend, NULL, "");
     return self;
 }
@@ -217,17 +219,23 @@ bool assignment_request_forecast(const struct assignment_request *self, struct f
 }
 
 /* Computes which marks the request changes. A new assignment has no marks. */
-static void find_changes(struct assignment_request *self)
+static int find_changes(struct assignment_request *self, struct err *err)
 {
     const struct backend *backend = self->pending.request.backend;
     const struct ledger *before = classes_find(backend, self->id);
     owned_forecast after = {0};
     if (!before || !assignment_request_forecast(self, &after))
-        return;
+        return 0;
+    if (self->is_forced)
+        slips_replace_links(before->assignment, &after.assignment, assignment_request_doc(self),
+                            &self->edits);
+    else if (slips_check(before, &after.ledger, clock_wall_ms(), err))
+        return err->code;
     const struct doc *review = reviews_find(backend, self->id);
     ledger_weigh(&after.ledger, before->weight);
     impact_find(&self->changes, (struct impact_side){before, review},
                 (struct impact_side){&after.ledger, review});
+    return 0;
 }
 
 static void on_stored(void *arg, const struct err *err, const char *note)
@@ -258,8 +266,10 @@ void assignment_request_confirm(struct assignment_request *self, assignment_requ
 
 void assignment_request_store(struct assignment_request *self, assignment_request_fn *then)
 {
-    find_changes(self);
-    if (self->is_dry_run)
+    struct err err = ERR_INIT;
+    if (find_changes(self, &err))
+        assignment_request_refuse(self, &err);
+    else if (self->is_dry_run)
         show_dry_run(self);
     else
         store_facts(self, self->edits.count, then);

@@ -20,7 +20,7 @@ typedef void assignment_request_fn(struct assignment_request *self_owned);
 struct assignment_request {
     struct pending pending;
     uint64_t id; /* of the assignment */
-    bool is_dry_run;
+    bool is_dry_run, is_forced;
     bool is_removal; /* it revokes or deletes, and so succeeds without a second node */
     struct edits edits;
     struct impact changes; /* the marks that change; set by assignment_request_store() */
@@ -89,8 +89,9 @@ void assignment_request_show(struct assignment_request *self_owned, int status);
  * case. */
 bool assignment_request_forecast(const struct assignment_request *self, struct forecast *out);
 
-/* Finds the `changes` that `edits` and `batch` make. A dry run responds with them, and ends. Any
- * other request stores the facts, and calls `then` when host_edit() has succeeded. */
+/* Refuses a slip (slips.h), or finds the `changes` that `edits` and `batch` make. A dry run
+ * responds with them, and ends. Any other request stores the facts, and calls `then` when
+ * host_edit() has succeeded. */
 void assignment_request_store(struct assignment_request *self_owned, assignment_request_fn *then);
 
 /* For a repeated request: ignores `edits`, and calls `then` when the stored assignment has its

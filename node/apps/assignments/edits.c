@@ -288,6 +288,12 @@ static void note_early_extension(struct edits *self, const struct doc *doc,
                           student->label));
 }
 
+void edits_revoke(struct edits *self, const struct doc *doc, uint64_t student)
+{
+    char key[ASSIGNMENT_KEY_BYTES];
+    change_fact(self, doc, assignment_key(ASSIGNMENT_LINK, student, key), "");
+}
+
 int edits_change_student(struct edits *self, const struct doc *doc, const struct ledger *ledger,
                          const struct ledger_row *row, const json_t *changes, struct err *err)
 {
@@ -312,7 +318,7 @@ int edits_change_student(struct edits *self, const struct doc *doc, const struct
     if (deadline && checked.text)
         note_early_extension(self, doc, row->student, &checked);
     if (json_is_true(revoke))
-        change_fact(self, doc, assignment_key(ASSIGNMENT_LINK, student, key), "");
+        edits_revoke(self, doc, student);
     return 0;
 }
 

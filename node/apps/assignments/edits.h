@@ -47,6 +47,9 @@ int edits_change_student(struct edits *self, const struct doc *doc, const struct
                          const struct ledger_row *row, const json_t *changes,
                          struct err *err) ERR_CHECKED;
 
+/* Replaces the link of a student or group. */
+void edits_revoke(struct edits *self, const struct doc *doc, uint64_t student);
+
 /* Lets the attempts that faults of the mesh have left without a mark run again now. */
 void edits_retry(struct edits *self, const struct doc *doc);
 

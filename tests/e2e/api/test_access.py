@@ -321,7 +321,7 @@ def test_a_link_reads_its_own_attempts_and_nothing_else(guarded: Guarded, course
 
 @pytest.mark.parametrize("published", [False, True])
 def test_hidden_tests_reach_a_link_through_no_route(guarded: Guarded, course: Course, published: bool) -> None:
-    course.change(published=published)
+    course.publish(published)
     mine = course.students()["calc"]["counted"]["evaluation"]
     shown = guarded.ask(course.links["calc"], "GET", "/attempts").body
     for route in (route for route in routes() if route.action == "READ"):

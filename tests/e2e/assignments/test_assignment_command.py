@@ -85,7 +85,7 @@ def test_from_the_roster_to_the_worksheet(desk: Desk) -> None:
     assert f"{before['Rui Costa']:.2f} -> 100.00" in said and f"{len(changed)} of 4 marks changed" in said
 
     desk.must("adjust", "week 3", "Rui Costa", "90", "-m", "copied a little")
-    assert "; published" in desk.must("assignment", "publish", "week")
+    assert "; published" in desk.must("assignment", "publish", "week", "--force")
     assert "90.00  adjusted from 100.00" in desk.must("assignment", "show", "week")
     desk.must("export", "week 3", "--into", "grades.csv", "--as", "feedback")
     with open(desk.folder / "grades.csv", encoding="utf-8", newline="") as file:

@@ -112,7 +112,7 @@ def test_hidden_results_appear_when_the_marks_are_published(course: Course) -> N
     adjustment = f"/evaluation/{course.id}/marks/{page['project'].replace(' ', '%20')}"
     assert course.ask("PUT", adjustment, {"mark": 12, "comment": "close"}).status == 200
     assert course.get("/attempts", "Ana Silva")["comment"] is None
-    course.change(published=True)
+    course.publish()
     page, failing, tests, feedback = seen("Ana Silva")
     assert (page["mark"], page["comment"], [attempt["mark"] for attempt in page["history"]]) == (12, "close", [20, 10])
     assert len(tests) == 5 and "1 hidden test failed" in feedback
@@ -137,7 +137,7 @@ def test_a_student_without_an_attempt_can_be_given_a_mark(course: Course) -> Non
     for route in ("matrix", "tests", "results.csv", "moodle.csv", "junit.xml", "feedback.zip", "code/Eva%20Dias"):
         assert course.ask("GET", f"{whole}/{route}").status == 200, route
     assert course.get("/attempts", "Eva Dias")["mark"] is None
-    course.change(published=True)
+    course.publish()
     assert [course.get("/attempts", "Eva Dias")[key] for key in ("mark", "comment")] == [14, "oral exam"]
     course.change(published=False)
     assert course.ask("DELETE", whole + "/marks/Eva%20Dias").status == 200
@@ -262,7 +262,7 @@ def test_a_moodle_group_is_not_the_student_with_its_number(school: Node) -> None
 def test_a_roster_names_the_members_that_a_group_loses(school: Node) -> None:
     course = Course.create(school, STAFF, TESTS, "Name,Group\nAna Silva,Red\nRui Costa,Red\n", groups=True)
     roster = [("roster", "more.csv", "Name,Group\nRui Costa,Red\nEva Dias,Red\n")]
-    *_, note = course.ask("POST", course.path + "/roster", roster).json()["notes"]
+    *_, note, _ = course.ask("POST", course.path + "/roster?force=1", roster).json()["notes"]
     assert note.startswith("Ana Silva is no longer in Red")
 
 

@@ -77,7 +77,7 @@ def test_every_output_has_the_mark_of_the_row(school: Node) -> None:
         answer = course.ask("GET", path, student="Ana")
         assert answer.status == 200 and b"Neat" not in answer.body, path
 
-    course.change(published=True)
+    course.publish()
     page, document = course.get("/attempts", "Ana"), course.get(f"/evaluation/{second}", "Ana")
     check(described(), {"$ref": "#/StudentPage"}, page)
     reasons = ["Handed in 1 day late; nothing is deducted from an adjusted mark.",

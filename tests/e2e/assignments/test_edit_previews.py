@@ -61,7 +61,7 @@ def edit(course: Course, method: str, rest: str, body: Any = None, **headers: st
 
 def test_a_dry_run_says_what_the_edit_does(course: Course) -> None:
     ana = "/students/" + course.students()["Ana"]["id"]
-    assert edit(course, "PUT", "", {"published": True}) == {}
+    assert edit(course, "PUT", "?force=1", {"published": True}) == {}
     assert edit(course, "PUT", ana, {"deadline": "2090-01-01T12:00Z", "revoke": True}) == {}
     assert edit(course, "PUT", "", {"late": 1}) == {"Owls": (80, 0)}
     assert edit(course, "PUT", "/marks/Owls", {"mark": 70, "comment": "ill"}) == {"Owls": (0, 70)}
@@ -69,7 +69,7 @@ def test_a_dry_run_says_what_the_edit_does(course: Course) -> None:
     assert edit(course, "DELETE", "/marks/Owls") == {"Owls": (70, 80)}
     assert edit(course, "PUT", ana, {"discard": 1}) == {"Ana": (50, None)}
     assert edit(course, "POST", "/retry") == {}
-    assert edit(course, "POST", "/roster", [("roster", "r.csv", "Name,Group\nRui,Owls\nEva,Bats\n")]) == {
+    assert edit(course, "POST", "/roster?force=1", [("roster", "r.csv", "Name,Group\nRui,Owls\nEva,Bats\n")]) == {
         "Eva": (80, None)}
     tests = [("tests", "t.zip", zips.of_files({**TESTS, "testmesh.ini": "[testmesh]\nscale = 30\n"}))]
     assert edit(course, "POST", "/tests", tests, Idempotency_Key="once") == {"Owls": (80, "pending")}
@@ -100,7 +100,7 @@ def commands(course: Course, folder: Path) -> list[tuple[list[str], str]]:
         (["discard", "Ana", "1"], "Ana 50.00 - Attempt 1 is discarded."),
         (["restore", "Ana", "1"], "was not discarded"),
         (["retry"], "nothing runs again"),
-        (["roster", str(folder / "r.csv")], "Eva 80.00 - Leaves Owls"),
+        (["roster", str(folder / "r.csv"), "--force"], "Eva 80.00 - Leaves Owls"),
         (["tests", str(folder / "t.zip")], "Owls 80.00 pending The tests change. note: tests: there is no"),
         (["add", str(folder / "d.zip")], "Zoe - pending Attempt 1 is added.")]
     return [*((["assignment", name, course.id, *rest], text) for (name, *rest), text in subcommands),

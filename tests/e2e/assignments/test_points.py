@@ -153,7 +153,7 @@ def test_students_read_no_points_until_they_are_published(school: Node) -> None:
     give(school, course.id, "Ana", style=1)
     assert course.students()["Ana"]["attention"] == []
 
-    course.change(published=True)
+    course.publish()
     page = accepted(course.ask("GET", "/attempts", student="Ana"), "StudentPage")
     assert (page["mark"], page["criteria"][1]) == (15, {"name": "style", "max": 1, "points": 1, "comment": "Neat"})
     assert [(attempt["counts"], attempt["mark"]) for attempt in page["history"]] == [(True, 10), (False, 14)]

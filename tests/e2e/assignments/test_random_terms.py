@@ -174,7 +174,8 @@ class Term:
                   "counts": choice(["last", "best"]), "published": not self.rules.published}
         changed = dict(self.random.sample(list(values.items()), choice([1, 2, 3])))
         vars(self.rules).update(changed)
-        self.edit("PUT", "", {key: as_json(value) for key, value in changed.items()}, self.without_results())
+        self.edit("PUT", "?force=1" * ("published" in changed), {key: as_json(value) for key, value in changed.items()},
+                  self.without_results())
 
     def extend(self) -> None:
         person, student = self.draw_student()

@@ -177,7 +177,7 @@ def test_nothing_of_the_complete_run_reaches_a_student_but_its_published_results
     early = read(course, spy + "/feedback.txt", "Spy")
     assert "I found <>" in early and "bit" not in early and "runs-disagree" not in read(course, spy, "Spy")
 
-    course.change(published=True)
+    course.publish()
     for name, attempt in attempts.items():
         assert not list_leaks({**read_routes(course, attempt, name), **read_exports(course, roster, name)}), name
     assert decode(list_tests(course, spy + "/tests?project=Spy", "Spy")) == BITS

@@ -127,6 +127,7 @@ def whole_course(chromium: Browser, address: str, folder: pathlib.Path, look: Ca
     staff.get_by_role("link", name="Week 3").click()
     press(staff, "Publish the marks …")
     press(staff, "Publish")
+    press(staff, "Go ahead")
     zoe.get_by_text("Your mark: 19.00 of 20").wait_for()
     zoe.get_by_text("Only a slip.").first.wait_for()
 

@@ -171,6 +171,7 @@ def test_extend_withdraw_and_delete(chromium: Browser, guarded: Node, tmp_path: 
 
     press(page, "Publish the marks …")
     press(page, "Publish")
+    press(page, "Go ahead")
     ana.get_by_text("Your mark: 20.00 of 20").wait_for()
     check_accessible(ana)
     manage(page, "Withdraw the marks …")

@@ -215,7 +215,7 @@ def test_the_student_reads_points_after_publishing(chromium: Browser, guarded: N
     assert "comment" not in student.locator("main").inner_text()
     press(student, "Hand in again")
     student.get_by_text("Send all your files again").wait_for()
-    course.change(published=True)
+    course.publish()
     student.get_by_text("Your mark: 13.00 of 20").wait_for()
     student.get_by_role("columnheader", name="Tests' mark").wait_for()
     zoe.get_by_text("Your mark: incomplete").wait_for()

@@ -95,12 +95,14 @@ def test_preview_cancel_discard_and_close(chromium: Browser, guarded: Node) -> N
         press(page, "Publish the marks …")
         if closes:
             page.get_by_label("Also close hand-ins now").check()
-        agree(page, "Publish")
+        else:
+            press(page, "Publish")
+        agree(page, "Publish" if closes else "Go ahead")
         assert course.read()["published"] and course.read()["is_open"] != closes
         assert not page.get_by_role("button", name="Withdraw").is_visible()
         manage(page, "Withdraw the marks …")
         agree(page, "Withdraw")
-    chromium.check_quiet(401)
+    chromium.check_quiet(401, 409)
 
 
 @pytest.mark.ci
