@@ -72,7 +72,7 @@ int edit_preview(struct http_client *http, const char *id, struct http_request r
         return err->code;
     edit_print(response);
     assignment_put_warnings(response, &last);
-    buf_puts(&last, "dry run: nothing was changed\n");
+    buf_puts(&last, EDIT_DRY_RUN_LINE);
     verb_print(&last);
     return 0;
 }

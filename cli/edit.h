@@ -5,6 +5,8 @@
 
 #include "cli/client.h"
 
+#define EDIT_DRY_RUN_LINE "dry run: nothing was changed\n"
+
 #define EDIT_DRY_RUN_ROW(type_)                                                                    \
     {                                                                                              \
         .flag = "dry-run", .type = OPT_BOOL,                                                       \

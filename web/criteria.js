@@ -83,7 +83,7 @@ function setCriteria(edits, id, { criteria = [], scale }) {
 }
 
 function uploadPoints(edits, id) {
-  const drop = new Drop('file', 'Table of points', 'As CSV. An empty cell changes nothing.');
+  const drop = new Drop('file', 'Table of points', 'As CSV. Empty and unedited cells change nothing.');
   return edits.dialog('Upload points', drop.element, 'Upload', async () => {
     const body = await drop.required();
     return {

@@ -42,8 +42,29 @@ export async function openRun({ id, notes }) {
 const tableCounts = ({ rows, changed }, verb) =>
   rows !== undefined && `${plural(rows, 'row')} read, ${plural(changed, 'entry', 'entries')} ${verb}`;
 
+const cellRow = ({ name, criterion, field, stored, sent }) =>
+  make(
+    'tr',
+    {},
+    make('th', { scope: 'row' }, isolated(name)),
+    [criterion + (field === 'comments' ? ' comment' : ''), stored, sent].map(value =>
+      make('td', { className: 'words' }, isolated(String(value ?? '–'))),
+    ),
+  );
+
+const cellTable = (cells, ...titles) => table(['Student', 'Column', ...titles], make('tbody', {}, cells.map(cellRow)));
+
+/** The cells of an uploaded table of points that differ from the stored values. */
+const differences = ({ applied = [], skipped = [] }) => [
+  applied.length > 0 && cellTable(applied, 'Old', 'New'),
+  skipped.length > 0 && [
+    make('b', {}, 'These cells were not edited, so the newer values stay'),
+    cellTable(skipped, 'Stored', 'In the table'),
+  ],
+];
+
 /** The changes and the notes of an edit or its dry run. `verb`: "changed" or "will change". */
-export function effects({ changes = [], notes, rows, changed }, verb) {
+export function effects({ changes = [], notes, rows, changed, applied, skipped }, verb) {
   const pending = changes.filter(change => change.pending).length;
   const known = changes.length - pending;
   return make(
@@ -58,6 +79,7 @@ export function effects({ changes = [], notes, rows, changed }, verb) {
         pending && `${plural(pending, 'mark')} may change when the tests have run`,
       ]),
     ),
+    differences({ applied, skipped }),
     changes.length > 0 &&
       table(
         ['Student', 'Old mark', 'New mark', 'Reason'],
@@ -114,22 +136,23 @@ export class Edits {
     return dialog(title, parts, verb, async form => {
       const edit = await editOf(form);
       const preview = this.preview(edit);
-      const { changes, notes } = await preview;
+      const { changes, notes, applied, skipped } = await preview;
       if (!form.element.isConnected) return; // closed during the dry run
-      if (!changes.length && !notes.length) return this.apply(edit);
+      if (![changes, notes, applied, skipped].some(list => list?.length)) return this.apply(edit);
       return !(await this.confirm('Check the changes', '', 'Apply', edit, preview));
     });
   }
 }
 
-/** In place of Edits for an evaluation, which has no dry runs. The user reads the notes afterwards. */
+/** In place of Edits for an evaluation. The user reads the changes and notes afterwards. */
 const direct = {
   dialog: (title, parts, verb, editFrom) =>
     dialog(title, parts, verb, async form => {
       const { send, url } = await editFrom(form);
       const response = await send(url);
       const said = [tableCounts(response, 'changed'), ...(response.notes ?? [])].filter(Boolean);
-      if (said.length) await dialog('Saved', notesOf(said));
+      if (said.length)
+        await dialog('Saved', make('div', { className: 'effects' }, notesOf(said), differences(response)));
     }),
   confirm: (title, text, verb, edit) => direct.dialog(title, make('p', {}, text), verb, () => edit),
 };

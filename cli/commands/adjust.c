@@ -4,6 +4,7 @@
 #include "cli/edit.h"
 #include "cli/points.h"
 #include "cli/resolve.h"
+#include "cli/tabular.h"
 #include "cli/text.h"
 #include "cli/verb.h"
 #include "proto/base/file.h"
@@ -37,7 +38,8 @@ static const struct opt_row rows[] = {
      .type = OPT_STRING,
      .metavar = "FILE",
      .help = "Read all students' points and comments from the table of `testmesh export --as "
-             "points`. An empty cell changes nothing, and neither does a table with a wrong row",
+             "points`, and list the changes. Empty and unedited cells change nothing. A wrong row, "
+             "or an edit of a value that has changed since the export, refuses the whole table",
      .offset = offsetof(struct adjust_options, from)},
     {.flag = "comment",
      .short_flag = 'm',
@@ -51,7 +53,10 @@ static const struct opt_row rows[] = {
      .type = OPT_BOOL,
      .help = "Remove the adjustment, so that the automatic mark counts again; points stay",
      .offset = offsetof(struct adjust_options, undo)},
-    EDIT_DRY_RUN_ROW(struct adjust_options),
+    {.flag = "dry-run",
+     .type = OPT_BOOL,
+     .help = "Show what would change, and change nothing",
+     .offset = offsetof(struct adjust_options, is_dry_run)},
 };
 
 static const struct opt_table table = {
@@ -207,23 +212,73 @@ static void put_project(struct http_client *http, const char *id, const json_t *
         put_adjustment(response, out);
 }
 
+static void add_value(struct tabular *cells, const json_t *value)
+{
+    if (json_is_number(value))
+        tabular_add(cells, TEXT_PLAIN, "%.10g", json_number_value(value));
+    else
+        tabular_add(cells, TEXT_PLAIN, "%s",
+                    json_is_string(value) ? json_string_value(value) : "-");
+}
+
+/* Appends a heading and a list of cells whose values are not the stored ones, unless it is empty.
+ */
+static void put_cells(const json_t *list, const char *heading, const char *stored_title,
+                      const char *sent_title, struct buf *out)
+{
+    const struct tabular_column columns[] = {
+        {.title = "student", .kind = TABULAR_TEXT},
+        {.title = "column", .kind = TABULAR_TEXT},
+        {.title = stored_title, .kind = TABULAR_NAME},
+        {.title = sent_title, .kind = TABULAR_NOTE},
+    };
+    owned_tabular cells = {.columns = columns, .column_count = countof(columns)};
+    if (json_array_size(list) == 0)
+        return;
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *cell = json_array_get(list, i);
+        bool is_comment = strcmp(json_in_str(cell, "field", ""), "comments") == 0;
+        tabular_add(&cells, TEXT_PLAIN, "%s", json_in_str(cell, "name", ""));
+        tabular_add(&cells, TEXT_PLAIN, "%s%s", json_in_str(cell, "criterion", ""),
+                    is_comment ? " comment" : "");
+        add_value(&cells, json_object_get(cell, "stored"));
+        add_value(&cells, json_object_get(cell, "sent"));
+    }
+    buf_puts(out, heading);
+    tabular_put(&cells, verb_width(), false, out);
+}
+
+static void put_import(const json_t *response, bool is_dry_run, struct buf *out)
+{
+    buf_printf(out, "filled rows: %lld; points or comments %s: %lld\n",
+               (long long)json_in_int(response, "rows", 0), is_dry_run ? "to change" : "changed",
+               (long long)json_in_int(response, "changed", 0));
+    put_cells(json_object_get(response, "applied"), "", "old", "new", out);
+    put_cells(json_object_get(response, "skipped"),
+              "these cells were not edited, so the newer values stay:\n", "stored", "in the table",
+              out);
+}
+
 static int send_edit(struct http_client *http, const char *id, struct http_request request,
                      bool is_dry_run, struct err *err)
 {
     owned_buf text = BUF_INIT;
-    if (is_dry_run)
-        return edit_preview(http, id, request, err);
+    owned_buf last = BUF_INIT;
+    owned_mem char *path = mem_printf("%s%s", is_dry_run ? "/preview" : "", request.path);
+    request.path = path;
     owned_json *response = edit_send(http, id, request, err);
     if (response == NULL)
         return err->code;
     if (request.table != NULL)
-        buf_printf(&text, "filled rows: %lld; points or comments changed: %lld\n",
-                   (long long)json_in_int(response, "rows", 0),
-                   (long long)json_in_int(response, "changed", 0));
+        put_import(response, is_dry_run, &text);
+    else if (is_dry_run && !points_have_criteria(response))
+        put_adjustment(response, &text); /* the evaluation would show the old mark */
     else
         put_project(http, id, response, &text);
     verb_print(&text);
     edit_print(response);
+    buf_puts(&last, is_dry_run ? EDIT_DRY_RUN_LINE : "");
+    verb_print(&last);
     return 0;
 }
 
@@ -251,8 +306,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     if (build_request_body(self, operands, &body, &err) != 0)
         return verb_fail(&err);
     owned_http *http = verb_connect(&self->shared, &err);
-    owned_mem char *id =
-        resolve_for_edit(http, &self->shared, operands->items[0], self->is_dry_run, &err);
+    owned_mem char *id = resolve_evaluation(http, &self->shared, operands->items[0], &err);
     if (id == NULL)
         return verb_fail(&err);
     const struct http_request upload = {.method = "POST", .path = "/points", .table = &body};

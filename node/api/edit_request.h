@@ -11,6 +11,10 @@
 void edit_request_start(const struct request *request, const struct mesh_edit *edit,
                         const char *response);
 
+/* Returns the document of facts `id` as it will be after the edits that edit_request_start() is
+ * still writing, or NULL if there are none. It is a doc_with_facts() of the stored document. */
+struct doc *edit_request_preview(const struct backend *backend, uint64_t id);
+
 /* Adds the field `notes` to a JSON object that has other fields, unless `note` is NULL. */
 void edit_request_add_note(struct buf *response, const char *note);
 

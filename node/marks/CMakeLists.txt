@@ -17,6 +17,7 @@ testmesh_room(marks_core
         case_text.c
         scores.c
         second_run.c
+        seen_cell.c
         visibility.c
         student.c
         table.c

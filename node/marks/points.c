@@ -3,6 +3,8 @@
 #include "node/marks/mark.h"
 #include "node/marks/plain.h"
 #include "node/marks/review.h"
+#include "node/marks/seen_cell.h"
+#include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
@@ -12,6 +14,8 @@
 #include <string.h>
 
 #define E5 100000
+
+#define SOURCE_USER_BITS 20 /* a source is the id of a table, followed by a hash of the user */
 
 /* Returns owned. */
 static char *make_key(const char *project, const struct criterion *criterion)
@@ -36,7 +40,9 @@ static struct points read_stored(const struct doc *review, const char *key)
                            .attempt_ms = (uint64_t)json_in_int(value, "attempt_ms", 0),
                            .at_ms = at_ms,
                            .comment = str_dup_or_null(json_in_str(value, "comment", NULL)),
-                           .by = str_dup_or_null(json_in_str(value, "by", NULL))};
+                           .by = str_dup_or_null(json_in_str(value, "by", NULL)),
+                           .sources = {(uint64_t)json_in_int(value, "source", 0),
+                                       (uint64_t)json_in_int(value, "comment_source", 0)}};
 }
 
 struct points *points_find(const struct doc *review, const struct criteria *criteria,
@@ -149,6 +155,8 @@ void points_put(const struct summary_project *project, bool is_student, struct j
 
 #define refuse(err, ...) err_refuse(err, ERR_UNPROCESSABLE, "bad-points", __VA_ARGS__)
 
+static const char *const field_keys[POINTS_FIELDS] = {"points", "comments"};
+
 static int refuse_name(const struct criteria *criteria, const char *name, struct err *err)
 {
     owned_buf names = BUF_INIT;
@@ -191,20 +199,34 @@ static char *clean_text(const json_t *value)
     return len > 0 ? mem_strndup(start, len) : NULL;
 }
 
-/* A table may repeat stored points that exceed a lowered maximum. */
-static int take_number(const struct points_edit *edit, const struct criterion *criterion,
-                       const json_t *value, struct points *points, struct err *err)
+static int refuse_value(const struct criterion *criterion, enum points_field field,
+                        const json_t *value, struct err *err)
 {
     owned_mem char *text = clean_text(value);
-    uint32_t stored_e5 = points->e5;
-    points->is_given = text || !(json_is_null(value) || json_is_string(value));
-    points->e5 = 0;
-    if (!points->is_given || criteria_read_number(value, criterion->max_e5, &points->e5) ||
-        (edit->skips_unchanged && stored_e5 > 0 && points->e5 == stored_e5))
-        return 0;
+    if (field == POINTS_COMMENT)
+        return refuse(err, "the comment on %s must be a text of at most %d bytes", criterion->name,
+                      REVIEW_COMMENT_MAX);
     return refuse(err, "the points for %s must be a number from 0 to %g%s%.40s%s", criterion->name,
                   (double)criterion->max_e5 / E5, text ? ", not \"" : "", text ? text : "",
                   text ? "\"" : "");
+}
+
+/* Appends a request's value as text for seen_cell_digest(); nothing for null or "". The limits are
+ * not checked yet, because a table may repeat stored points that exceed a lowered maximum. */
+static int read_value(const struct criterion *criterion, enum points_field field,
+                      const json_t *value, struct buf *out, struct err *err)
+{
+    owned_mem char *text = clean_text(value);
+    uint32_t e5;
+    if (!text && (json_is_null(value) || json_is_string(value)))
+        return 0;
+    if (field == POINTS_NUMBER && criteria_read_number(value, CRITERION_MAX_POINTS * E5, &e5))
+        criteria_put_number(e5, out);
+    else if (field == POINTS_COMMENT && text)
+        buf_puts(out, json_string_value(value));
+    else
+        return refuse_value(criterion, field, value, err);
+    return 0;
 }
 
 static void store_points(const struct points_edit *edit, const char *key,
@@ -220,56 +242,193 @@ static void store_points(const struct points_edit *edit, const char *key,
     }
     json_out_key_str(&json, "comment", points->comment);
     json_out_key_str(&json, "by", edit->by);
+    if (points->sources[POINTS_NUMBER])
+        json_out_key_uint(&json, "source", points->sources[POINTS_NUMBER]);
+    if (points->sources[POINTS_COMMENT])
+        json_out_key_uint(&json, "comment_source", points->sources[POINTS_COMMENT]);
     json_out_close_object(&json);
     review_add_fact(edit->review, key, buf_str(&value), edit->now_ms, out);
 }
 
-/* A request's values for one criterion of one project. A NULL value keeps the stored one. */
-struct request_values {
-    const char *project;
-    uint64_t attempt_ms;
-    const json_t *number, *comment;
+/* A request for one student. The values are borrowed, and NULL where the request has none. */
+struct row {
+    struct points_student student;
+    const json_t *sent[POINTS_FIELDS][CRITERIA_MAX], *seen[POINTS_FIELDS][CRITERIA_MAX];
+    const char *seen_cell; /* of a table, in place of `seen`; or NULL */
+    uint64_t source;       /* 0 without `seen_cell` */
 };
 
-static int change_criterion(const struct points_edit *edit, const struct criterion *criterion,
-                            struct request_values values, struct review_change *out,
-                            struct err *err)
+static int read_row(const struct points_edit *edit, const json_t *request, struct row *row,
+                    struct err *err)
 {
-    const json_t *number = values.number, *comment = values.comment;
-    owned_mem char *key = make_key(values.project, criterion);
-    __attribute__((cleanup(points_fini))) struct points stored = read_stored(edit->review, key);
-    owned_mem char *text = clean_text(comment);
-    struct points changed = stored;
-    if (number && take_number(edit, criterion, number, &changed, err))
+    const json_t *seen = json_object_get(request, "seen");
+    size_t known = 0;
+    for (size_t f = 0; f < POINTS_FIELDS; f++) {
+        if (sort_values(edit->criteria, request, field_keys[f], row->sent[f], err) ||
+            sort_values(edit->criteria, seen, field_keys[f], row->seen[f], err))
+            return ERR_UNPROCESSABLE;
+        known += json_object_get(seen, field_keys[f]) != NULL;
+    }
+    if (!seen || (json_is_object(seen) && known == json_object_size(seen)))
+        return 0;
+    if (!edit->is_table || !json_is_string(seen))
+        return refuse(err, "seen must be an object whose only fields are points and comments");
+    const char *by = edit->by ? edit->by : "";
+    uint64_t table = seen_cell_table(row->seen_cell = json_string_value(seen));
+    row->source = table << SOURCE_USER_BITS | hash_u64(by, strlen(by)) >> (64 - SOURCE_USER_BITS);
+    return table ? 0
+                 : refuse(err, "its cell \"seen\" is not as it was exported; empty it to replace "
+                               "the stored values without a check");
+}
+
+/* Judges a sent value whose digest is not the stored one. A value that came from the same table is
+ * no conflict. Its importer may also change it back, but in a colleague's copy of the file the
+ * original value is an unedited cell. */
+static enum points_outcome judge(const struct points_edit *edit, const struct row *row,
+                                 uint64_t stored_source, uint32_t stored, uint32_t seen,
+                                 uint32_t sent)
+{
+    if (edit->is_table && sent == seen)
+        return stored_source && stored_source == row->source ? POINTS_APPLIED : POINTS_SKIPPED;
+    bool is_same_table =
+        stored_source && stored_source >> SOURCE_USER_BITS == row->source >> SOURCE_USER_BITS;
+    return stored == seen || is_same_table ? POINTS_APPLIED : POINTS_CONFLICT;
+}
+
+/* Replaces a value of `points`, if the new one is within its limit. */
+static bool take_value(const struct row *row, const struct criterion *criterion,
+                       enum points_field field, const json_t *value, bool is_empty,
+                       struct points *points)
+{
+    points->sources[field] = row->source;
+    if (field == POINTS_COMMENT) {
+        free(points->comment);
+        points->comment = clean_text(value);
+        return !points->comment || strlen(points->comment) <= REVIEW_COMMENT_MAX;
+    }
+    points->is_given = !is_empty;
+    points->attempt_ms = row->student.attempt_ms;
+    return is_empty || criteria_read_number(value, criterion->max_e5, &points->e5);
+}
+
+/* Applies the row's value for one field of a criterion to `points`, and lists it if it differs.
+ * Returns 1 if `points` must be stored, 0 if not, or an error. */
+static int change_value(struct points_edit *edit, const struct row *row, size_t index,
+                        enum points_field field, struct points *points, struct err *err)
+{
+    const struct criterion *criterion = &edit->criteria->items[index];
+    const struct seen_place place = {edit->subject, row->student.project, criterion->id,
+                                     field == POINTS_COMMENT};
+    const json_t *value = row->sent[field][index], *seen_value = row->seen[field][index];
+    owned_buf stored = BUF_INIT;
+    owned_buf sent = BUF_INIT;
+    owned_buf seen = BUF_INIT;
+    if (!value)
+        return 0;
+    if (read_value(criterion, field, value, &sent, err) ||
+        (seen_value && read_value(criterion, field, seen_value, &seen, err)))
         return ERR_UNPROCESSABLE;
-    if (comment && !json_is_null(comment) &&
-        (!json_is_string(comment) || json_string_length(comment) > REVIEW_COMMENT_MAX))
-        return refuse(err, "the comment on %s must be a text of at most %d bytes", criterion->name,
-                      REVIEW_COMMENT_MAX);
-    changed.comment = comment ? text : stored.comment;
-    bool has_new_points = number && (!edit->skips_unchanged || !stored.is_given ||
-                                     !changed.is_given || changed.e5 != stored.e5);
-    bool has_new_comment =
-        strcmp(changed.comment ? changed.comment : "", stored.comment ? stored.comment : "") != 0;
-    changed.attempt_ms = has_new_points ? values.attempt_ms : stored.attempt_ms;
-    if (has_new_points || has_new_comment || !edit->skips_unchanged)
-        store_points(edit, key, &changed, out);
+    if (field == POINTS_COMMENT && points->comment)
+        buf_puts(&stored, points->comment);
+    else if (field == POINTS_NUMBER && points->is_given)
+        criteria_put_number(points->e5, &stored);
+    uint32_t stored_digest = seen_cell_digest(buf_str(&stored)),
+             digest = seen_cell_digest(buf_str(&sent));
+    uint32_t seen_as = row->seen_cell ? seen_cell_find(row->seen_cell, place)
+                       : seen_value   ? seen_cell_digest(buf_str(&seen))
+                                      : stored_digest;
+    enum points_outcome outcome = edit->is_table ? POINTS_SKIPPED : POINTS_APPLIED;
+    if (digest != stored_digest) {
+        outcome = judge(edit, row, points->sources[field], stored_digest, seen_as, digest);
+        edit->conflicts += outcome == POINTS_CONFLICT;
+        array_append(edit->differences, edit->count, edit->capacity,
+                     (struct points_difference){outcome, row->student, criterion, field,
+                                                mem_strdup(buf_str(&stored)),
+                                                mem_strdup(buf_str(&sent))});
+    }
+    if (outcome != POINTS_APPLIED)
+        return 0;
+    return take_value(row, criterion, field, value, sent.len == 0, points)
+               ? 1
+               : refuse_value(criterion, field, value, err);
+}
+
+static int change_criterion(struct points_edit *edit, const struct row *row, size_t index,
+                            struct review_change *out, struct err *err)
+{
+    owned_mem char *key = make_key(row->student.project, &edit->criteria->items[index]);
+    __attribute__((cleanup(points_fini))) struct points points = read_stored(edit->review, key);
+    int number = change_value(edit, row, index, POINTS_NUMBER, &points, err);
+    int comment =
+        number < 0 ? number : change_value(edit, row, index, POINTS_COMMENT, &points, err);
+    if (comment < 0)
+        return comment;
+    if (number || comment)
+        store_points(edit, key, &points, out);
     return 0;
 }
 
-int points_change(const struct points_edit *edit, const char *project, uint64_t attempt_ms,
-                  const json_t *request, struct review_change *out, struct err *err)
+int points_change(struct points_edit *edit, struct points_student student, const json_t *request,
+                  struct review_change *out, struct err *err)
 {
-    const struct criteria *criteria = edit->criteria;
-    const json_t *numbers[CRITERIA_MAX] = {0}, *comments[CRITERIA_MAX] = {0};
-    if (sort_values(criteria, request, "points", numbers, err) ||
-        sort_values(criteria, request, "comments", comments, err))
+    struct row row = {.student = student};
+    if (read_row(edit, request, &row, err))
         return ERR_UNPROCESSABLE;
-    for (size_t i = 0; i < criteria->count; i++) {
-        const struct request_values values = {project, attempt_ms, numbers[i], comments[i]};
-        if ((numbers[i] || comments[i]) &&
-            change_criterion(edit, &criteria->items[i], values, out, err))
+    for (size_t i = 0; i < edit->criteria->count; i++)
+        if ((row.sent[POINTS_NUMBER][i] || row.sent[POINTS_COMMENT][i]) &&
+            change_criterion(edit, &row, i, out, err))
             return ERR_UNPROCESSABLE;
-    }
     return 0;
+}
+
+void points_edit_fini(struct points_edit *self)
+{
+    for (size_t i = 0; i < self->count; i++) {
+        free(self->differences[i].stored);
+        free(self->differences[i].sent);
+    }
+    free(self->differences);
+}
+
+/* ---- differences ----------------------------------------------------------------------------- */
+
+static void put_value(const char *key, enum points_field field, const char *text,
+                      struct json_out *out)
+{
+    json_out_key(out, key);
+    if (*text && field == POINTS_NUMBER)
+        json_out_raw(out, text, strlen(text));
+    else
+        json_out_str(out, *text ? text : NULL);
+}
+
+void points_put_differences(const struct points_edit *edit, enum points_outcome outcome,
+                            const char *key, struct json_out *out)
+{
+    json_out_key_array(out, key);
+    for (size_t i = 0; i < edit->count; i++) {
+        const struct points_difference *item = &edit->differences[i];
+        if (item->outcome != outcome)
+            continue;
+        json_out_open_object(out);
+        json_out_key_str(out, "project", item->student.project);
+        json_out_key_str(out, "name", item->student.name);
+        json_out_key_str(out, "criterion", item->criterion->name);
+        json_out_key_str(out, "field", field_keys[item->field]);
+        put_value("stored", item->field, item->stored, out);
+        put_value("sent", item->field, item->sent, out);
+        json_out_close_object(out);
+    }
+    json_out_close_array(out);
+}
+
+void points_put_conflict(const struct points_difference *conflict, struct buf *to)
+{
+    bool is_comment = conflict->field == POINTS_COMMENT;
+    const char *quote = is_comment ? "\"" : "";
+    buf_printf(to, "%s: somebody has %s the %s %s", conflict->student.name,
+               *conflict->stored ? "changed" : "removed", is_comment ? "comment on" : "points for",
+               conflict->criterion->name);
+    if (*conflict->stored)
+        buf_printf(to, " to %s%s%s", quote, conflict->stored, quote);
 }

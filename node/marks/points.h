@@ -8,6 +8,9 @@
 #include "node/marks/criteria.h"
 #include "node/score/summary.h"
 
+/* The two values of a criterion. */
+enum points_field { POINTS_NUMBER, POINTS_COMMENT, POINTS_FIELDS };
+
 /* For one criterion. All zero if nothing was ever stored, as for "tests". */
 struct points {
     bool is_given;
@@ -16,6 +19,8 @@ struct points {
     uint64_t at_ms;      /* the wall time of the last change */
     char *comment;       /* owned, or NULL; students read it */
     char *by;            /* owned; NULL for an anonymous request */
+    /* By points_field: the table and the user that the value came from; 0 if not from a table. */
+    uint64_t sources[POINTS_FIELDS];
 };
 
 /* Returns an owned array with an item for each criterion. Free it with points_free(). */
@@ -53,17 +58,53 @@ void points_put(const struct summary_project *project, bool is_student, struct j
 
 /* ---- changing points ------------------------------------------------------------------------- */
 
+enum points_outcome {
+    POINTS_APPLIED,  /* the sent value replaces the stored one */
+    POINTS_SKIPPED,  /* the cell of a table was not edited, so the stored value stays */
+    POINTS_CONFLICT, /* the author has not seen the stored value */
+};
+
+/* Whose points are changed. */
+struct points_student {
+    const char *project, *name; /* borrowed, also by the differences */
+    uint64_t attempt_ms;
+};
+
+/* A sent value that is not the stored one. */
+struct points_difference {
+    enum points_outcome outcome;
+    struct points_student student;
+    const struct criterion *criterion;
+    enum points_field field;
+    char *stored, *sent; /* owned; "" for no value */
+};
+
 struct points_edit {
     const struct doc *review; /* or NULL */
+    uint64_t subject;         /* of the review */
     const struct criteria *criteria;
     const char *by; /* or NULL */
     uint64_t now_ms;
-    bool skips_unchanged; /* values that are stored already keep their author, time and attempt */
+    bool is_table; /* values that are stored already keep their author, time and attempt */
+    /* Output, which starts as zeros. The caller must store nothing if there are conflicts. */
+    struct points_difference *differences;
+    size_t count, capacity, conflicts;
 };
 
+void points_edit_fini(struct points_edit *self);
+
 /* Adds the facts for a request, {"points": {"style": 3}, "comments": {"style": "…"}}, in which null
- * or "" clears a value. Errors: ERR_UNPROCESSABLE bad-points; `out` may then have some facts. */
-int points_change(const struct points_edit *edit, const char *project, uint64_t attempt_ms,
-                  const json_t *request, struct review_change *out, struct err *err) ERR_CHECKED;
+ * or "" clears a value. Its optional field "seen" has the values that the author saw: an object of
+ * the same form, or for a table the row's cell (seen_cell.h). Errors: ERR_UNPROCESSABLE bad-points;
+ * `out` may then have some facts. */
+int points_change(struct points_edit *edit, struct points_student student, const json_t *request,
+                  struct review_change *out, struct err *err) ERR_CHECKED;
+
+/* Writes the differences with this outcome as the field `key` of an open object. */
+void points_put_differences(const struct points_edit *edit, enum points_outcome outcome,
+                            const char *key, struct json_out *out);
+
+/* Appends a conflict in words, without a full stop. */
+void points_put_conflict(const struct points_difference *conflict, struct buf *to);
 
 #endif

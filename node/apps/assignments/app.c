@@ -21,7 +21,8 @@
  * would get a later time. Nginx gives up sending a body after 60 s. */
 #define PATIENT .http.gate_ms = 50000
 
-#define POINTS_BYTES (256 << 10) /* enough for the longest comment on every criterion */
+#define POINTS_BYTES                                                                               \
+    (512 << 10) /* enough for the longest comment, sent and seen, on every criterion */
 
 // clang-format off
 static const struct route routes[] = {
@@ -34,6 +35,11 @@ static const struct route routes[] = {
     ROUTE("POST",   "/evaluation/:id/points",         ACCESS_ADJUST,  EVALUATION(criteria_post_points), BODY(SHEET_BYTES_MAX)),
     ROUTE("POST",   "/evaluation/:id/worksheet",      ACCESS_INSPECT,
           EVALUATION(worksheet_post), BODY(SHEET_BYTES_MAX + 4096)),
+
+    ROUTE("PUT",    "/evaluation/:id/preview/marks/:project",  ACCESS_ADJUST, DRY_RUN, EVALUATION(review_put_mark), BODY(SMALL)),
+    ROUTE("DELETE", "/evaluation/:id/preview/marks/:project",  ACCESS_ADJUST, DRY_RUN, EVALUATION(review_delete_mark)),
+    ROUTE("PUT",    "/evaluation/:id/preview/points/:project", ACCESS_ADJUST, DRY_RUN, EVALUATION(criteria_put_points), BODY(POINTS_BYTES)),
+    ROUTE("POST",   "/evaluation/:id/preview/points",          ACCESS_ADJUST, DRY_RUN, EVALUATION(criteria_post_points), BODY(SHEET_BYTES_MAX)),
 
     ROUTE("GET", "/assignments",             ACCESS_READ_ASSIGNMENTS, FRESH(assignments_list)),
     ROUTE("GET", "/assignments/:assignment", ACCESS_READ_ASSIGNMENTS, FRESH(assignments_show)),

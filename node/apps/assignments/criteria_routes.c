@@ -3,6 +3,7 @@
 #include "node/apps/assignments/handlers.h"
 #include "node/apps/assignments/review_request.h"
 #include "node/apps/exports/points_table.h"
+#include "node/http/problem.h"
 #include "node/marks/mark.h"
 #include "node/marks/points.h"
 #include "node/report/document.h"
@@ -93,7 +94,11 @@ struct points_request {
     struct points_edit edit;
 };
 
-static void points_request_fini(struct points_request *self) { review_request_fini(&self->base); }
+static void points_request_fini(struct points_request *self)
+{
+    points_edit_fini(&self->edit);
+    review_request_fini(&self->base);
+}
 #define owned_points_request __attribute__((cleanup(points_request_fini))) struct points_request
 
 /* `out` needs points_request_fini() even on failure. */
@@ -103,6 +108,7 @@ static int points_request_init(struct points_request *out, const struct request 
     review_request_init(&out->base, request, view->doc, &view->summary);
     (void)criteria_find(&out->criteria, out->base.review);
     out->edit = (struct points_edit){.review = out->base.review,
+                                     .subject = doc_origin(view->doc),
                                      .criteria = &out->criteria,
                                      .by = out->base.by,
                                      .now_ms = clock_wall_ms()};
@@ -134,28 +140,58 @@ static int find_attempt(const struct ledger *ledger, size_t student, const json_
 static int give_points(void *arg, size_t student, const json_t *body, struct err *err)
 {
     struct points_request *self = arg;
-    uint64_t attempt_ms = 0;
-    if (find_attempt(self->base.ledger, student, json_object_get(body, "attempt"), &attempt_ms,
-                     err))
+    const struct names_item *item = &self->base.students.items[student];
+    struct points_student whose = {.project = item->name, .name = item->shown};
+    if (find_attempt(self->base.ledger, student, json_object_get(body, "attempt"),
+                     &whose.attempt_ms, err))
         return err->code;
-    return points_change(&self->edit, self->base.students.items[student].name, attempt_ms, body,
-                         &self->base.change, err);
+    return points_change(&self->edit, whose, body, &self->base.change, err);
 }
 
 static int read_points(struct points_request *self, size_t student, struct err *err)
 {
-    static const char *const fields[] = {"points", "comments", "attempt"};
+    static const char *const fields[] = {"points", "comments", "seen", "attempt"};
     owned_json *body = review_request_body(&self->base, err);
     if (!body || give_points(self, student, body, err))
         return err->code;
     size_t known = 0;
     for (size_t i = 0; i < countof(fields); i++)
         known += json_object_get(body, fields[i]) != NULL;
-    if (self->base.change.count > 0 && known == json_object_size(body))
+    if (self->base.change.count + self->edit.conflicts > 0 && known == json_object_size(body))
         return 0;
     return err_refuse(err, ERR_UNPROCESSABLE, "bad-points",
                       "the request must name a criterion in points or comments, and its only "
-                      "other field is attempt");
+                      "other fields are seen and attempt");
+}
+
+/* The first conflict is the problem's detail, and the others are its notes. */
+static void refuse_conflicts(const struct points_edit *edit, struct http_exchange *x)
+{
+    struct err err = ERR_INIT;
+    owned_buf body = BUF_INIT;
+    struct json_out out;
+    json_out_init(&out, &body);
+    json_out_open_object(&out);
+    json_out_key_array(&out, "notes");
+    for (size_t i = 0; i < edit->count; i++) {
+        owned_buf text = BUF_INIT;
+        if (edit->differences[i].outcome != POINTS_CONFLICT)
+            continue;
+        points_put_conflict(&edit->differences[i], &text);
+        if (!err.code) {
+            (void)err_refuse(&err, ERR_CONFLICT, "points-conflict", "nothing was saved: %s",
+                             text.data);
+        } else {
+            buf_putc(&text, '.');
+            json_out_str(&out, text.data);
+        }
+    }
+    json_out_close_array(&out);
+    problem_put(&out, &err, http_path(x));
+    points_put_differences(edit, POINTS_CONFLICT, "conflicts", &out);
+    json_out_close_object(&out);
+    buf_putc(&body, '\n');
+    http_reply_take(x, problem_status(&err), PROBLEM_TYPE, &body);
 }
 
 /* Writes the student's mark and points as they will be, and notes why the points have no effect. */
@@ -195,6 +231,10 @@ static void put_points(const struct request *request, const struct view *view)
         http_reply_problem(request->x, &err);
         return;
     }
+    if (self.edit.conflicts > 0) {
+        refuse_conflicts(&self.edit, request->x);
+        return;
+    }
     put_student(&self, student);
     finish(&self.base, "points");
 }
@@ -210,13 +250,19 @@ static void post_points(const struct request *request, const struct view *view)
                                         .arg = &self,
                                         .notes = &self.base.notes};
     int rc = points_request_init(&self, request, view, &err);
-    self.edit.skips_unchanged = true;
+    self.edit.is_table = true;
     if (rc || points_table_read(&table, buf_str(body), body->len, &err)) {
         http_reply_problem(request->x, &err);
         return;
     }
+    if (self.edit.conflicts > 0) {
+        refuse_conflicts(&self.edit, request->x);
+        return;
+    }
     json_out_key_uint(&self.base.out, "rows", table.rows);
     json_out_key_uint(&self.base.out, "changed", self.base.change.count);
+    points_put_differences(&self.edit, POINTS_APPLIED, "applied", &self.base.out);
+    points_put_differences(&self.edit, POINTS_SKIPPED, "skipped", &self.base.out);
     finish(&self.base, "points");
 }
 

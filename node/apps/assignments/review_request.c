@@ -14,15 +14,17 @@
 void review_request_init(struct review_request *out, const struct request *request,
                          const struct doc *doc, const struct summary *summary)
 {
-    *out =
-        (struct review_request){.request = request,
-                                .doc = doc,
-                                .summary = summary,
-                                .review = reviews_find(request->backend, doc_origin(doc)),
-                                .ledger = summary ? classes_find(request->backend, doc->id) : NULL,
-                                .by = request->viewer.name[0] ? request->viewer.name : NULL,
-                                .students.kind = NAMES_PROJECTS,
-                                .response = BUF_INIT};
+    struct doc *unfinished = edit_request_preview(request->backend, review_id(doc_origin(doc)));
+    *out = (struct review_request){
+        .request = request,
+        .doc = doc,
+        .summary = summary,
+        .review = unfinished ? unfinished : reviews_find(request->backend, doc_origin(doc)),
+        .unfinished = unfinished,
+        .ledger = summary ? classes_find(request->backend, doc->id) : NULL,
+        .by = request->viewer.name[0] ? request->viewer.name : NULL,
+        .students.kind = NAMES_PROJECTS,
+        .response = BUF_INIT};
     json_out_init(&out->out, &out->response);
     json_out_open_object(&out->out);
     const struct assignment *assignment = out->ledger ? out->ledger->assignment : NULL;
@@ -37,6 +39,7 @@ void review_request_init(struct review_request *out, const struct request *reque
 
 void review_request_fini(struct review_request *self)
 {
+    doc_free(self->unfinished);
     names_fini(&self->students);
     review_change_fini(&self->change);
     opt_list_fini(&self->notes);

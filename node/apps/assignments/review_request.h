@@ -14,7 +14,8 @@ struct review_request {
     const struct request *request;
     const struct doc *doc;         /* of the evaluation, or of the assignment's class */
     const struct summary *summary; /* of `doc`, without the review; NULL if no mark can change */
-    const struct doc *review;      /* or NULL */
+    const struct doc *review;      /* with the edits that are still being written; or NULL */
+    struct doc *unfinished;        /* owned: `review`, if there are such edits; else NULL */
     const struct ledger *ledger;   /* with a summary, if `doc` is an assignment; else NULL */
     const char *by;                /* the user's name, or NULL */
     /* With a summary: its projects, or the assignment's whole roster. A "student" is an index. */

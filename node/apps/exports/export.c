@@ -11,6 +11,8 @@
 
 #include "proto/base/mem.h"
 
+#include <sodium.h>
+
 /* ---- tables ---------------------------------------------------------------------------------- */
 
 typedef void table_fn(const struct gradebook *self, struct buf *to);
@@ -22,7 +24,10 @@ static void respond_table(struct http_exchange *x, struct view *view, const stru
     int64_t has_bom, is_forced = 1;
     bool is_for_platform = write == gradebook_moodle || write == gradebook_canvas;
     owned_buf text = BUF_INIT;
+    uint64_t assignment = view->summary.hand_in.assignment;
     struct gradebook gradebook = {.summary = &view->summary,
+                                  .subject = assignment ? assignment : doc_origin(view->doc),
+                                  .export_id = randombytes_uniform(UINT32_MAX) + 1,
                                   .matrix = matrix,
                                   .scores = view_scores(view),
                                   .column = http_query(x, "column")};

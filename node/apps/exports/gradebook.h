@@ -16,6 +16,9 @@ struct gradebook {
     const char *column; /* Canvas: the title of the marks' column; NULL: the evaluation's name */
     /* Moodle skips a row whose date is older than the student's grade or comment. */
     char exported_at[CLOCK_TEXT];
+    /* For the table of points: the subject of the review, and a random id other than 0. */
+    uint64_t subject;
+    uint32_t export_id;
 };
 
 /* Sets `exported_at`, in a form that Moodle reads in any language. */

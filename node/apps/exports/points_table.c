@@ -4,11 +4,18 @@
 #include "node/apps/exports/sheet.h"
 #include "node/marks/mark.h"
 #include "node/marks/points.h"
+#include "node/marks/seen_cell.h"
 #include "node/marks/student.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
 #include <string.h>
+
+/* A criterion may be named "seen" too. */
+static const char *get_seen_title(const struct criteria *criteria)
+{
+    return criteria_named(criteria, "seen") ? "seen by testmesh" : "seen";
+}
 
 /* ---- writing --------------------------------------------------------------------------------- */
 
@@ -26,6 +33,7 @@ static void put_titles(const struct summary *summary, struct csv *csv)
             csv_text(csv, comment);
     }
     csv_plain(csv, "mark");
+    csv_plain(csv, get_seen_title(criteria));
     csv_end_row(csv);
 }
 
@@ -34,6 +42,8 @@ static void put_row(const struct gradebook *gradebook, const struct summary_proj
 {
     struct student student;
     owned_buf mark = BUF_INIT;
+    owned_buf seen = BUF_INIT;
+    seen_cell_begin(gradebook->export_id, &seen);
     student_read(project, &student);
     csv_text(csv, project->name);
     csv_text(csv, student.name);
@@ -47,11 +57,19 @@ static void put_row(const struct gradebook *gradebook, const struct summary_proj
         if (points_get(project, i, &points_e5))
             criteria_put_number(points_e5, &number);
         csv_plain(csv, buf_str(&number));
-        if (i != project->criteria->tests)
-            csv_text(csv, project->points[i].comment ? project->points[i].comment : "");
+        if (i == project->criteria->tests)
+            continue;
+        const char *comment = project->points[i].comment ? project->points[i].comment : "";
+        struct seen_place place = {gradebook->subject, project->name,
+                                   project->criteria->items[i].id, false};
+        csv_text(csv, comment);
+        seen_cell_add(place, buf_str(&number), &seen);
+        place.is_comment = true;
+        seen_cell_add(place, comment, &seen);
     }
     mark_put(project, gradebook->out_of, '.', &mark);
     csv_plain(csv, buf_str(&mark));
+    csv_plain(csv, buf_str(&seen));
     csv_end_row(csv);
 }
 
@@ -70,7 +88,7 @@ void points_table_write(const struct gradebook *gradebook, struct buf *to)
 
 /* Each is SHEET_NONE if the table lacks it. */
 struct layout {
-    size_t project, student, attempt;
+    size_t project, student, attempt, seen;
     size_t points[CRITERIA_MAX], comments[CRITERIA_MAX]; /* by the index of their criterion */
 };
 
@@ -90,10 +108,11 @@ static size_t *find_place(struct layout *layout, const struct criteria *criteria
         if (i != criteria->tests && id == criterion_id(comment))
             return &layout->comments[i];
     }
-    return id == criterion_id("project")   ? &layout->project
-           : id == criterion_id("student") ? &layout->student
-           : id == criterion_id("attempt") ? &layout->attempt
-                                           : NULL;
+    return id == criterion_id("project")                  ? &layout->project
+           : id == criterion_id("student")                ? &layout->student
+           : id == criterion_id("attempt")                ? &layout->attempt
+           : id == criterion_id(get_seen_title(criteria)) ? &layout->seen
+                                                          : NULL;
 }
 
 static int read_titles(const struct points_table_reader *self, const struct sheet *sheet,
@@ -101,7 +120,7 @@ static int read_titles(const struct points_table_reader *self, const struct shee
 {
     const struct criteria *criteria = self->criteria;
     owned_buf unread = BUF_INIT;
-    out->project = out->student = out->attempt = SHEET_NONE;
+    out->project = out->student = out->attempt = out->seen = SHEET_NONE;
     for (size_t i = 0; i < CRITERIA_MAX; i++)
         out->points[i] = out->comments[i] = SHEET_NONE;
     bool has_criterion = false, is_first_free = false;
@@ -113,8 +132,8 @@ static int read_titles(const struct points_table_reader *self, const struct shee
         if (place)
             *place = c;
         is_first_free |= c == 0 && !place;
-        has_criterion |=
-            place && place != &out->project && place != &out->student && place != &out->attempt;
+        has_criterion |= place && place != &out->project && place != &out->student &&
+                         place != &out->attempt && place != &out->seen;
     }
     if (out->project == SHEET_NONE && out->student == SHEET_NONE) {
         out->student = sheet_find_title(sheet, "name");
@@ -172,9 +191,9 @@ static void add_cell(json_t *object, const char *key, const char *text)
         json_object_set_new(object, key, json_string_nocheck(text));
 }
 
-/* `is_seen` has an item for each student. */
+/* `has_row` has an item for each student. */
 static int read_row(struct points_table_reader *self, const struct sheet *sheet,
-                    const struct layout *layout, size_t row, bool *is_seen, struct err *err)
+                    const struct layout *layout, size_t row, bool *has_row, struct err *err)
 {
     json_t *points = json_object(), *comments = json_object();
     owned_json *request = json_pack("{s:o, s:o}", "points", points, "comments", comments);
@@ -184,6 +203,7 @@ static int read_row(struct points_table_reader *self, const struct sheet *sheet,
                  get_cell(sheet, row, layout->comments[i]));
     }
     add_cell(request, "attempt", get_cell(sheet, row, layout->attempt));
+    add_cell(request, "seen", get_cell(sheet, row, layout->seen));
     for (size_t c = sheet_columns(sheet); c < sheet->rows[row].count; c++)
         if (*sheet_text(sheet, row, c))
             return refuse(err, "it has more cells than the table has titles; a decimal comma needs "
@@ -194,9 +214,9 @@ static int read_row(struct points_table_reader *self, const struct sheet *sheet,
     if (find_student(self->names, get_cell(sheet, row, layout->project),
                      get_cell(sheet, row, layout->student), &student, err))
         return err->code;
-    if (is_seen[student])
+    if (has_row[student])
         return refuse(err, "\"%.80s\" has an earlier row too", self->names->items[student].shown);
-    is_seen[student] = true;
+    has_row[student] = true;
     self->rows++;
     return self->on_row(self->arg, student, request, err);
 }
@@ -205,7 +225,7 @@ int points_table_read(struct points_table_reader *self, const void *bytes, size_
                       struct err *err)
 {
     owned_sheet sheet = {0};
-    owned_mem bool *is_seen = mem_new_array(self->names->count + 1, sizeof *is_seen);
+    owned_mem bool *has_row = mem_new_array(self->names->count + 1, sizeof *has_row);
     struct layout layout;
     struct err cause = ERR_INIT;
     if (sheet_read(&sheet, bytes, len, &cause))
@@ -213,7 +233,7 @@ int points_table_read(struct points_table_reader *self, const void *bytes, size_
     if (read_titles(self, &sheet, &layout, err))
         return ERR_UNPROCESSABLE;
     for (size_t row = sheet.head + 1; row < sheet.row_count; row++)
-        if (read_row(self, &sheet, &layout, row, is_seen, &cause))
+        if (read_row(self, &sheet, &layout, row, has_row, &cause))
             return refuse(err, "nothing was changed, because of row %zu: %s", row + 1, cause.text);
     return 0;
 }

@@ -1,6 +1,6 @@
 /* points_table: the table of points by hand, with a row for each student and two columns for each
- * criterion: its points and its comment. It is written for a spreadsheet, and read back as the
- * spreadsheet saves it. Pure. */
+ * criterion: its points and its comment. The last column is "seen" (node/marks/seen_cell.h). The
+ * table is written for a spreadsheet, and read back as the spreadsheet saves it. Pure. */
 #ifndef NODE_APPS_EXPORTS_POINTS_TABLE_H
 #define NODE_APPS_EXPORTS_POINTS_TABLE_H
 

@@ -192,14 +192,16 @@ def test_the_table_as_spreadsheets_save_it(school: Node, id: str, encoding: str,
     exported = ask(school, STAFF, "GET", f"/evaluation/{id}/points.csv").body
     assert send_table(school, id, exported).json()["changed"] == 0
     head, *rows = csv.reader(io.StringIO(exported.decode(), newline=""))
-    assert head == ["project", "student", "tests", "style", "style comment", "relatório", "relatório comment", "mark"]
+    assert head == ["project", "student", "tests", "style", "style comment", "relatório", "relatório comment", "mark",
+                    "seen"]
     number, rui, zoe = sorted(rows, key=lambda row: row[0].lstrip("'"))
-    assert rui == ["'=Rui", "'=Rui", "5", "3", "'-1 for names,\n=twice", "1", "", "9.00"]
+    assert rui[:-1] == ["'=Rui", "'=Rui", "5", "3", "'-1 for names,\n=twice", "1", "", "9.00"]
     rui[5], zoe[3:7], number[:4] = "", [f"2{point}5", "très bien", f"5{point}25", ""], ["7", "7", "5", "0"]
     saved = io.StringIO()
     csv.writer(saved, delimiter=separator).writerows([[cell.upper() for cell in head], zoe, [""] * 8, number, rui])
     report = accepted(send_table(school, id, (title + saved.getvalue()).encode(encoding)), "PointsRead")
-    assert report == {"rows": 3, "changed": 3, "notes": ["These columns were not read: TESTS, MARK."]}
+    assert len(report.pop("applied")) == 4
+    assert report == {"rows": 3, "changed": 3, "skipped": [], "notes": ["These columns were not read: TESTS, MARK."]}
     assert read_points(school, id) == {"007": [None, (0, None), (None, None)],
                                        "=Rui": [9, (3, "-1 for names,\n=twice"), (1, None)],
                                        "Zoé Müller": [12.75, (2.5, "très bien"), (5.25, None)]}
@@ -219,6 +221,16 @@ def test_wrong_input_changes_nothing(school: Node, id: str) -> None:
                      {"tests": 1, "a": 1, "A": 1}, {"tests": 1, "a=b": 1}, {"tests": 1, "a comment": 1}):
         assert set_criteria(school, id, **maximums).json()["code"] == "bad-criteria", maximums
     assert read_points(school, id) == before
+
+
+@pytest.mark.parametrize("scale, mark", [(100, 72.5), (6, 4.35)])
+def test_criteria_on_another_scale(school: Node, scale: int, mark: float) -> None:
+    course = Course.create(school, STAFF, TESTS, "Ana\n", scale=scale)
+    course.hand_in("Ana", HALF)
+    assert course.wait_marked() == {"Ana": scale / 2}
+    set_criteria(school, course.id, tests=20, style=8, report=12)
+    assert give(school, course.id, "Ana", style=7, report=12).json()["mark"] == mark  # 29 of 40
+    assert marks_everywhere(course, "Ana") == {mark}
 
 
 def test_a_rerun_keeps_the_points(school: Node, id: str) -> None:

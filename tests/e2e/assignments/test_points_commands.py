@@ -133,7 +133,9 @@ def test_the_table_goes_out_and_comes_back(client: Client) -> None:
     table.write_text("project;style;style comment\nAna;7,5;Très bien\nRui;11;\n", "utf-16")
     assert "from 0 to 10" in client("adjust", "proof", "--from", "points.csv", code=USAGE)
     table.write_text("project;style;style comment\nAna;7,5;Très bien\nRui;;\n", "utf-16")
-    assert client("adjust", "proof", "--from", "points.csv") == "filled rows: 1; points or comments changed: 1\n"
+    assert client("adjust", "proof", "--from", "points.csv") == (
+        "filled rows: 1; points or comments changed: 1\nstudent column old new\n"
+        "Ana style - 7.5\nAna style comment - Très bien\n")
     assert "style 7.5/10 Très bien\n" in client("show", "proof", "-p", "Ana")
 
     client.write("grades.csv", "Name,Grade\nAna,\nRui,\n")
@@ -146,6 +148,28 @@ def test_the_table_goes_out_and_comes_back(client: Client) -> None:
 
     start_class(client, "proof")
     assert "has the same name, and has criteria that this one lacks" in client("export", "proof")
+
+
+def test_an_older_table_and_dry_runs_in_a_class(client: Client) -> None:
+    start_class(client, "lab")
+    client("criteria", "lab", "tests=10", "style=4", "report=6")
+    client("adjust", "lab", "Ana", "--points", "style=2")
+    client("export", "lab", "--as", "points", "-o", "points.csv")
+    client("adjust", "lab", "Ana", "--points", "style=4")
+    exported, before = (client.folder / "points.csv").read_text(), client("show", "lab", "-p", "Ana")
+    client.write("points.csv", exported.replace("Ana,5,2,,,", "Ana,5,3,,6,"))
+    assert "Ana: somebody has changed the points for style to 4" in client(
+        "adjust", "lab", "--from", "points.csv", code=USAGE)
+    client.write("points.csv", exported.replace("Ana,5,2,,,", "Ana,5,2,,6,"))
+    listed = ("student column old new\nAna report - 6\nthese cells were not edited, so the newer values stay:\n"
+              "student column stored in the table\nAna style 4 2\n")
+    for words, text in ((["--from", "points.csv"], listed), (["Ana", "--points", "report=1"], "Ana: 10.00 of 20"),
+                        (["Ana", "7", "-m", "Copied."], "Ana: 7.00 of 20"), (["Ana", "--undo"], "not adjusted")):
+        shown = client("adjust", "lab", *words, "--dry-run")
+        assert text in shown and "dry run: nothing was changed\n" in shown
+    assert client("show", "lab", "-p", "Ana") == before
+    assert listed in client("adjust", "lab", "--from", "points.csv")
+    assert client("show", "lab", "-p", "Ana").startswith("Ana: 15.00 of 20\n")
 
 
 def test_an_assignment_and_its_dry_runs(client: Client) -> None:

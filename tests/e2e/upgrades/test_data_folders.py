@@ -54,6 +54,8 @@ def assert_reads_the_same(node: Node, archive: str, responses: Responses) -> Non
         pair = [before, read(node, path)]
         if ".csv" in path:  # A table may gain columns, as a document may gain fields.
             pair = [list(csv.DictReader(io.StringIO(table, newline=""))) for table in pair]
+            for row in pair[0]:
+                row.pop("seen", None)  # Each export has its own.
         assert_kept(*(pair if format_of(archive) >= SAME_MARKING else without_advice(pair)), path)
 
 

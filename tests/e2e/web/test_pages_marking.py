@@ -94,6 +94,7 @@ def test_a_class_from_criteria_to_the_table(chromium: Browser, node: Node, tmp_p
     choose(page, "Table of points", tmp_path / "points.csv")
     press(page, "Upload")
     page.get_by_text("1 row read, 1 entry changed").wait_for()
+    page.get_by_role("dialog", name="Saved").get_by_role("row", name="Ivo report – 1.5").wait_for()
     press(page.get_by_role("dialog", name="Saved"), "Close")
     page.get_by_role("row", name="Ivo").get_by_text("8.50").wait_for()
 
@@ -195,6 +196,31 @@ def test_a_criterion_or_the_work_vanishes_while_one_types(chromium: Browser, gua
     page.get_by_role("link", name="Ana").click()
     page.get_by_text("1.01 of 6").wait_for()
     chromium.check_quiet(401)
+
+
+def test_an_older_table_lists_its_changes(chromium: Browser, guarded: Node, tmp_path: pathlib.Path) -> None:
+    course = new_course(guarded, {"Ana": GOOD, "Ivo": HALF})
+    route = f"/evaluation/{course.id}/points"
+    course.ask("PUT", route + "/Ana", {"points": {"style": 1}})
+    exported = course.ask("GET", route + ".csv").body.decode()
+    course.ask("PUT", route + "/Ana", {"points": {"style": 4}})
+    write(tmp_path, {"wrong.csv": exported.replace("Ana,1,10,1,", "Ana,1,10,2,"),
+                     "points.csv": exported.replace("Ivo,1,5,,", f"Ivo,1,5,3,{HOSTILE}")})
+    page = staff_page(chromium, course, f"/run/{course.id}")
+    page.get_by_text("Marks and feedback").click()
+    press(page, "Upload points …")
+    choose(page, "Table of points", tmp_path / "wrong.csv")
+    press(page, "Upload")
+    page.get_by_text("Ana: somebody has changed the points for style to 4").wait_for()
+    choose(page, "Table of points", tmp_path / "points.csv")
+    press(page, "Upload")
+    dialog = page.get_by_role("dialog", name="Check the changes")
+    for row in "Ivo style – 3", f"Ivo style comment – {HOSTILE}", "Ana style 4 1":
+        dialog.get_by_role("row", name=row).wait_for()
+    check_accessible(page, ("light", "dark"))
+    press(dialog, "Apply")
+    page.get_by_role("dialog", name="Upload points").wait_for(state="hidden")
+    assert (given(course, "Ana")[0], given(course, "Ivo")[0]) == ((4, None), (3, HOSTILE))
 
 
 def test_the_student_reads_points_after_publishing(chromium: Browser, guarded: Node) -> None:

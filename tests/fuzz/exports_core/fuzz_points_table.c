@@ -12,11 +12,14 @@ static const char *const projects[] = {"ana", "007"};
 
 static int give_points(void *criteria, size_t student, const json_t *request, struct err *err)
 {
-    const struct points_edit edit = {.criteria = criteria, .now_ms = 1, .skips_unchanged = true};
+    __attribute__((cleanup(points_edit_fini))) struct points_edit edit = {
+        .criteria = criteria, .now_ms = 1, .is_table = true};
     owned_review_change change = {0};
     assert(student < countof(projects));
-    if (points_change(&edit, projects[student], 0, request, &change, err))
+    if (points_change(&edit, (struct points_student){projects[student], "Ana", 0}, request, &change,
+                      err))
         return err->code;
+    assert(change.count <= edit.count - edit.conflicts);
     struct doc *review = doc_with_facts(NULL, 1, change.facts, change.count);
     struct points *points = points_find(review, criteria, projects[student]);
     for (size_t i = 0; i < edit.criteria->count; i++)
