@@ -63,6 +63,20 @@ void points_free(struct points *all, const struct criteria *criteria)
     free(all);
 }
 
+bool points_exist(const struct doc *review, const char *project)
+{
+    owned_mem char *prefix = project
+                                 ? mem_printf("points/%016" PRIx64 "/", review_project_id(project))
+                                 : mem_strdup("points/");
+    for (const struct doc_fact *at = review ? doc_fact_after(review, prefix) : NULL;
+         at && str_starts_with(at->key, prefix); at = doc_fact_after(review, at->key)) {
+        __attribute__((cleanup(points_fini))) struct points points = read_stored(review, at->key);
+        if (points.is_given || points.comment)
+            return true;
+    }
+    return false;
+}
+
 /* ---- a project with criteria ----------------------------------------------------------------- */
 
 static bool has_flaw(const struct summary_project *project, size_t index, enum points_flaw flaw)
@@ -72,6 +86,8 @@ static bool has_flaw(const struct summary_project *project, size_t index, enum p
         return !points->is_given && index != project->criteria->tests;
     if (flaw == POINTS_ABOVE_MAXIMUM)
         return points->e5 > project->criteria->items[index].max_e5;
+    if (project->files_id) /* points of earlier releases do not say which files they were for */
+        return points->is_given && points->attempt_ms && points->attempt_ms != project->files_id;
     return points->is_given && project->standing.attempt > 0 &&
            points->attempt_ms != project->standing.attempt_ms;
 }
@@ -99,6 +115,11 @@ bool points_put_warning(const struct summary_project *project, enum points_flaw 
         return false;
     if (flaw == POINTS_ABOVE_MAXIMUM)
         buf_printf(to, "The points for %s exceed the maximum, and still count.", names.data);
+    else if (project->files_id)
+        buf_printf(to,
+                   "The points for %s were given for another version of this work. They still "
+                   "count; give them again to confirm them.",
+                   names.data);
     else
         buf_printf(to,
                    "Attempt %" PRIu32 " counts, but the points for %s were not given for it. They "

@@ -15,7 +15,7 @@ enum points_field { POINTS_NUMBER, POINTS_COMMENT, POINTS_FIELDS };
 struct points {
     bool is_given;
     uint32_t e5;
-    uint64_t attempt_ms; /* identifies the attempt that was marked; 0 for none */
+    uint64_t attempt_ms; /* the marked attempt's time, or in a class `files_id`; 0 for none */
     uint64_t at_ms;      /* the wall time of the last change */
     char *comment;       /* owned, or NULL; students read it */
     char *by;            /* owned; NULL for an anonymous request */
@@ -28,11 +28,15 @@ struct points *points_find(const struct doc *review, const struct criteria *crit
                            const char *project);
 void points_free(struct points *all, const struct criteria *criteria); /* NULL is fine */
 
+/* Says whether the review, which may be NULL, has points or a comment for the project. A NULL
+ * `project` stands for any. */
+bool points_exist(const struct doc *review, const char *project);
+
 /* ---- a project with criteria ----------------------------------------------------------------- */
 
 enum points_flaw {
     POINTS_EMPTY,         /* so the mark is incomplete */
-    POINTS_OTHER_ATTEMPT, /* given for an attempt other than the one that counts */
+    POINTS_OTHER_ATTEMPT, /* given for another attempt, or in a class for other files */
     POINTS_ABOVE_MAXIMUM, /* which was lowered afterwards */
 };
 

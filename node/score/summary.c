@@ -444,6 +444,8 @@ static void fill_project(struct summary *self, const struct doc *doc, uint32_t p
     project->student = from.student;
     project->standing = from.standing;
     project->source = from.source;
+    if (!doc->req->hand_in.assignment && (from.failure || doc_hash_is_set(&from.tree)))
+        project->files_id = hash_short(&from.tree) % ID_EVAL_MAX + 1;
     project->has_nota = true;
     if (plan) {
         project->requirements = plan->requirements;

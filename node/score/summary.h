@@ -145,6 +145,7 @@ struct summary_project {
     const char *name;
     struct student_facts student;
     struct doc_standing standing; /* in the class of an assignment; `marks` follow it */
+    uint64_t files_id; /* identifies its files; 0 in an assignment, and before they are cloned */
     const char *source;       /* pins the commit as soon as that is known */
     const char *requirements; /* or NULL */
     const char *repeated;     /* as in the record of one of its modules, or NULL */
