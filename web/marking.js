@@ -249,7 +249,7 @@ export async function marking(main, id) {
       attempt !== student.attempt && warning(`Attempt ${student.attempt} counts now.`),
       student.warnings.map(({ why }) => warning(isolated(why))),
     );
-    confirm.hidden = !student.warnings.some(({ kind }) => kind === 'other-attempt');
+    confirm.hidden = !student.warnings.some(({ kind }) => kind.endsWith('other-attempt'));
     for (const one of fields) {
       const text = drafts.find(student, one)?.text;
       // The user's way to write a stored value stays, such as "3," on the way to "3,5".

@@ -145,6 +145,8 @@ static int give_points(void *arg, size_t student, const json_t *body, struct err
     if (find_attempt(self->base.ledger, student, json_object_get(body, "attempt"),
                      &whose.attempt_ms, err))
         return err->code;
+    if (!self->base.ledger && student < self->base.summary->project_count)
+        whose.attempt_ms = self->base.summary->projects[student].files_id;
     return points_change(&self->edit, whose, body, &self->base.change, err);
 }
 

@@ -233,11 +233,21 @@ def test_criteria_on_another_scale(school: Node, scale: int, mark: float) -> Non
     assert marks_everywhere(course, "Ana") == {mark}
 
 
-def test_a_rerun_keeps_the_points(school: Node, id: str) -> None:
+def test_a_rerun_keeps_the_points_and_warns_if_the_work_is_replaced(school: Node, id: str) -> None:
+    def warned(evaluation: str) -> list[str]:
+        warnings = ask(school, STAFF, "GET", f"/evaluation/{evaluation}").json()["warnings"]
+        return [row["why"].partition(" were")[0] for row in warnings if row["kind"] == "points-other-attempt"]
+
     give(school, id, "007", style=4, relatório=6)
+    give(school, id, "=Rui", style=1)
     late = [("file", "late.zip", zips.of_files({"007/calc.py": RIGHT["calc.py"]}))]
     again = ask(school, STAFF, "POST", f"/evaluation/{id}/rerun?wait=180", late).json()["id"]
     assert (read_points(school, id)["007"][0], read_points(school, again)["007"][0]) == (15, 20)
+    assert (warned(id), warned(again)) == ([], ["007: The points for style, relatório"])
+    give(school, again, "007", style=4)
+    assert warned(again) == ["007: The points for relatório"]
+    send_table(school, again, "student,relatório\n007,5\n".encode())
+    assert warned(again) == []
 
 
 def test_two_markers_on_two_nodes_lose_nothing(tmp_path: Path) -> None:
