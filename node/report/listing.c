@@ -115,20 +115,6 @@ static bool list_entry(void *arg, const struct store_entry *stored)
     return true;
 }
 
-struct renamed_search {
-    const char *name;
-    struct list_union *found;
-};
-
-static bool add_if_renamed(void *arg, const struct doc *facts)
-{
-    const struct renamed_search *self = arg;
-    const char *name = review_name(facts, NULL);
-    if (name && strcmp(name, self->name) == 0)
-        list_union_add(self->found, LIST_REVIEW, facts->id);
-    return true;
-}
-
 /* Replaces `best` with the union of `other` and one more list, if that is shorter. Empties `other`.
  */
 static void keep_shorter(struct list_union *best, struct list_union *other, enum list_facet facet,
@@ -160,8 +146,7 @@ static struct list_union find_candidates(const struct listing *self)
     if (self->by)
         keep_shorter(&best, &other, LIST_BY, list_hash_text(self->by));
     if (self->name) {
-        store_each_with_facts(best.store, add_if_renamed,
-                              &(struct renamed_search){self->name, &other});
+        reviews_add_renamed(&other, self->name);
         keep_shorter(&best, &other, LIST_NAME, list_hash_text(self->name));
     }
     list_union_add(&best, LIST_OPEN, 0);

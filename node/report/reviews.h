@@ -16,6 +16,11 @@ const struct doc *reviews_find(const struct backend *backend, uint64_t subject);
 const struct doc *reviews_of(const struct backend *backend, const struct doc *evaluation,
                              struct gaps gaps);
 
+struct list_union;
+
+/* Adds the lists (node/store/lists.h) with the evaluations that were renamed to `name`. */
+void reviews_add_renamed(struct list_union *to, const char *name);
+
 /* Returns a snapshot that any thread may read, or NULL if `review` is NULL. Free it with
  * doc_view_free(). */
 const struct doc *reviews_snapshot(const struct doc *review);

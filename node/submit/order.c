@@ -1,10 +1,13 @@
 #include "node/submit/order.h"
 
+#include "node/marks/points.h"
 #include "node/marks/review.h"
 #include "node/report/reviews.h"
 #include "node/store/lists.h"
 
 #include <string.h>
+
+#define MARKED_VISITS_MAX 4096 /* a project's CI may have far more evaluations of one name */
 
 struct order_search {
     const struct backend *backend;
@@ -59,4 +62,48 @@ size_t order_list_series(const void *backend, uint64_t origin, uint64_t out[SERI
     list_union_each(&lists, UINT64_MAX, UINT64_MAX, add_if_in_series, &self);
     memcpy(out, self.ids, sizeof self.ids);
     return self.count;
+}
+
+struct marked_search {
+    const struct backend *backend;
+    const struct viewer *viewer;
+    const char *name;
+    struct submit_marked *found;
+    size_t visits;
+};
+
+static bool is_new_marked_class(const struct marked_search *self, const struct store_entry *entry)
+{
+    for (size_t i = 0; i < self->found->count; i++)
+        if (self->found->items[i].first == entry->origin)
+            return false;
+    const struct doc *review = reviews_find(self->backend, entry->origin);
+    return review && strcmp(review_name(review, entry->name), self->name) == 0 &&
+           access_allows(self->viewer, ACCESS_READ,
+                         &(struct access_subject){.user = entry->user.id}) &&
+           access_trusts(self->viewer, &entry->user) &&
+           (review_count_marks(review) > 0 || points_exist(review, NULL));
+}
+
+static bool add_if_marked(void *arg, const struct store_entry *entry)
+{
+    struct marked_search *self = arg;
+    struct submit_marked *found = self->found;
+    if (is_new_marked_class(self, entry)) {
+        found->items[found->count].first = entry->origin;
+        found->items[found->count++].latest = entry->id;
+    }
+    return found->count < SUBMIT_MARKED_MAX && ++self->visits < MARKED_VISITS_MAX;
+}
+
+void order_list_marked(const void *backend, const struct viewer *viewer, const char *name,
+                       struct submit_marked *out)
+{
+    struct marked_search self = {.backend = backend, .viewer = viewer, .name = name, .found = out};
+    owned_list_union lists = {.store = self.backend->config.store};
+    reviews_add_renamed(&lists, name);
+    list_union_add(&lists, LIST_NAME, list_hash_text(name));
+    list_union_add(&lists, LIST_OPEN, 0);
+    out->count = 0;
+    list_union_each(&lists, UINT64_MAX, UINT64_MAX, add_if_marked, &self);
 }

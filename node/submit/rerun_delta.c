@@ -38,7 +38,6 @@ struct entry {
     bool is_named;  /* the request lists it in "projects" */
     char *own_name; /* owned: the unique name of a new project; else NULL */
     char *remark;   /* owned: tells the user how the upload was used; or NULL */
-    char *warning;  /* owned: the upload may be another student's; or NULL */
 };
 
 struct rerun {
@@ -173,6 +172,27 @@ static void add_new(struct rerun *self, const struct doc_project *sent, json_t *
     entry->project.student.name = sent->student.name ? sent->student.name : sent->name;
 }
 
+/* "extensions/ulla" and "ulla/hw3" look alike, so the outer folder names a new project. A second
+ * student in "extensions" would then replace the first. A project that has come in any other way
+ * is known to be a student, whose folders may have any names. */
+static int take_inner(const struct rerun *self, struct entry *entry, struct err *err)
+{
+    const char *name = entry->project.name;
+    const char *before =
+        entry->earlier < 0 ? NULL : self->earlier->req->projects[entry->earlier].inner;
+    const char *now = entry->earlier < 0 || before
+                          ? rerun_find_inner(self->request->folder, &entry->project)
+                          : NULL;
+    entry->project.inner = now;
+    if (!before || !now || !entry->is_changed || self->request->is_forced ||
+        rerun_is_same_folder(before, now))
+        return 0;
+    return err_refuse(err, ERR_CONFLICT, "slip",
+                      "%.60s/%.80s would replace %.60s/%.80s, because both count as the project "
+                      "%.60s; if these are two students, send each student's own folder",
+                      name, now, name, before, name);
+}
+
 static int by_name(const void *a, const void *b)
 {
     return strcmp(((const struct entry *)a)->project.name, ((const struct entry *)b)->project.name);
@@ -200,9 +220,8 @@ static int merge_projects(struct rerun *self, struct err *err)
             take_sent(self, &self->entries[earlier_of[i]], &sent->projects[i]);
     }
     for (size_t i = 0; i < self->count; i++)
-        if (self->entries[i].sent)
-            self->entries[i].project.inner =
-                rerun_find_inner(self->request->folder, &self->entries[i].project);
+        if (self->entries[i].sent && take_inner(self, &self->entries[i], err))
+            return (int)err->code;
     if (self->count > DOC_PROJECTS_MAX - DOC_CONTROLS)
         return err_refuse(
             err, ERR_UNPROCESSABLE, "archive-too-many-projects",
@@ -357,10 +376,8 @@ static bool is_outdated(const struct rerun *self, const struct doc_ignored *row)
 {
     enum message message = message_identify(row->code, row->why);
     if (message == MESSAGE_VERSIONS_LOST || message == MESSAGE_NO_EFFECT ||
-        message == MESSAGE_OLDER_RESULTS)
+        message == MESSAGE_OLDER_RESULTS || message == MESSAGE_NEWER_EVALUATION)
         return true;
-    if (message == MESSAGE_NEWER_EVALUATION) /* stages_series.c decides */
-        return false;
     if (self->request->has_tests &&
         (strcmp(row->path, SUBMIT_TESTS_PATH) == 0 ||
          doc_choice_is_equal(row->path, self->earlier->req->grading->settings_path)))
@@ -425,22 +442,6 @@ static char *describe_sent(const struct rerun *self, const struct entry *entry,
     return buf_steal(&text);
 }
 
-/* "extensions/ulla" and "ulla/hw3" look alike, so the outer folder names the project. A second
- * student in "extensions" then replaces the first. */
-static void warn_of_other_folder(const struct rerun *self, struct entry *entry, struct rows *to)
-{
-    const char *name = entry->project.name, *now = entry->project.inner;
-    const char *before =
-        entry->earlier < 0 ? NULL : self->earlier->req->projects[entry->earlier].inner;
-    if (!before || !now || strcmp(before, now) == 0)
-        return;
-    entry->warning = mem_printf(
-        "%s/%.200s replaces %s/%.200s, because both count as the project %s. If these are "
-        "two students, send each student's own folder, and ignore that project's mark.",
-        name, now, name, before, name);
-    add_row(to, (struct doc_ignored){before, entry->warning, message_code(MESSAGE_OTHER_FOLDER)});
-}
-
 static void remark_on_sent(const struct rerun *self, struct rows *to)
 {
     if (is_run_of_checkout(self))
@@ -451,8 +452,8 @@ static void remark_on_sent(const struct rerun *self, struct rows *to)
         if (!entry->sent)
             continue;
         entry->remark = describe_sent(self, entry, platform);
-        add_row(to, (struct doc_ignored){.path = entry->project.name, .why = entry->remark});
-        warn_of_other_folder(self, entry, to);
+        add_row(to, (struct doc_ignored){entry->project.name, entry->remark,
+                                         message_code(MESSAGE_LATE_SUBMISSION)});
     }
 }
 
@@ -650,7 +651,6 @@ int rerun_delta(const struct doc *earlier, const struct rerun_request *request,
     for (size_t i = 0; i < self.count; i++) {
         free(entries[i].own_name);
         free(entries[i].remark);
-        free(entries[i].warning);
     }
     return rc;
 }

@@ -9,6 +9,7 @@
 #include "proto/base/mem.h"
 #include "runner/intake/layout/fold.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #define AMBIGUOUS (-1) /* replaces a project's index in a table if several have the key */
@@ -190,7 +191,7 @@ int rerun_match(const struct doc_req *earlier, const struct doc_req *sent, const
         pair_by(&self, key);
     if (sent->project_count == 1)
         pair_single_project(&self, folder);
-    int rc = check_namesakes(&self, err);
+    int rc = err ? check_namesakes(&self, err) : 0;
     side_fini(&self.earlier);
     side_fini(&self.sent);
     return rc;
@@ -208,4 +209,21 @@ const char *rerun_find_inner(const char *folder, const struct doc_project *proje
             return slash + 1;
     }
     return NULL;
+}
+
+/* "hw3-fixed" is a version of "hw3". "ana-silva" is none of "ana", nor "team1-2" of "team1". */
+static bool is_version_of(const char *name, const char *base)
+{
+    size_t len = strlen(base);
+    return len > 0 && isdigit((unsigned char)base[len - 1]) && strncmp(name, base, len) == 0 &&
+           strspn(name + len, " -_.") > 0 && !isdigit((unsigned char)name[len + 1]);
+}
+
+bool rerun_is_same_folder(const char *a, const char *b)
+{
+    owned_mem char *first = fold_name(a);
+    owned_mem char *second = fold_name(b);
+    first[strcspn(first, "/")] = second[strcspn(second, "/")] = '\0';
+    return strcmp(first, second) == 0 || is_version_of(first, second) ||
+           is_version_of(second, first);
 }

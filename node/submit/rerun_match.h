@@ -15,12 +15,16 @@
 /* Sets `earlier_of[i]` to the index in `earlier` of project i of `sent`, or to RERUN_UNMATCHED.
  * Each earlier project is matched at most once, and control projects never. If `sent` has one
  * project, `folder` is its path in the upload, or NULL. Errors: ERR_UNPROCESSABLE if a project
- * without an id matches several students of the same name. */
+ * without an id matches several students of the same name; with a NULL `err` it stays unmatched. */
 int rerun_match(const struct doc_req *earlier, const struct doc_req *sent, const char *folder,
-                size_t *earlier_of, struct err *err) ERR_CHECKED;
+                size_t *earlier_of, struct err *err);
 
 /* Returns the end of `folder`, which may be NULL, after the part that names the project. Returns
  * NULL if nothing follows, or if a platform has named the student. */
 const char *rerun_find_inner(const char *folder, const struct doc_project *project);
+
+/* Says whether two paths begin with the same folder, ignoring letter case, or with two versions of
+ * one folder. */
+bool rerun_is_same_folder(const char *a, const char *b);
 
 #endif

@@ -17,6 +17,7 @@ struct submit_options;
 struct rerun_request {
     bool is_failed;               /* repeat only the modules that did not pass */
     bool trusts_tests;            /* as the option, but the other options stay */
+    bool is_forced;               /* set by the caller, as in struct submit_input */
     bool has_tests, has_solution; /* the form has these archives */
     char **projects;
     size_t project_count; /* 0 if the request names no projects */
@@ -51,8 +52,8 @@ int rerun_request_take_changes(struct rerun_request *self, struct buf *options,
  * are marked `cached`. No result is reused if the request has new options, and a fault of the mesh
  * never is.
  *
- * Errors: ERR_NOT_FOUND project-not-found; ERR_UNPROCESSABLE archive-too-many-projects, env-missing
- * and the errors of rerun_match(). */
+ * Errors: ERR_NOT_FOUND project-not-found; ERR_UNPROCESSABLE archive-too-many-projects,
+ * env-missing; ERR_CONFLICT slip; and the errors of rerun_match(). */
 int rerun_delta(const struct doc *earlier, const struct rerun_request *request,
                 const struct doc_req *sent, struct delta *out, struct err *err) ERR_CHECKED;
 

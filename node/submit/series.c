@@ -6,9 +6,9 @@
 #include <assert.h>
 #include <string.h>
 
-#define NAMES_MAX 10
+#define NAMES_MAX 3
 
-/* Returns an owned object with the hash of each part, by the words that name it in the warning.
+/* Returns an owned object with the hash of each part, by the words that name it in the refusal.
  * `doc` supplies the cloned repositories, and may be NULL. */
 static json_t *list_parts(const struct doc_req *req, const struct doc *doc)
 {
@@ -58,12 +58,14 @@ void series_add(struct series *self, const struct doc *doc)
     self->last = doc->id;
 }
 
-void series_check(struct series *self, const struct doc_req *merged)
+int series_check(const struct series *self, const struct doc_req *merged, struct err *err)
 {
     owned_json *parts = list_parts(merged, NULL);
     owned_buf text = BUF_INIT;
+    char last_id[ID_EVAL_TEXT];
     const char *name;
     const json_t *sender, *earlier = find_parts(self, merged->rerun_of);
+    const json_t *last = find_parts(self, self->last);
     size_t count = 0;
     json_object_foreach(self->senders, name, sender)
     {
@@ -72,16 +74,19 @@ void series_check(struct series *self, const struct doc_req *merged)
         bool is_inherited =
             !*own || (strcmp(own, json_in_str(self->sent, name, "")) != 0 &&
                       strcmp(own, json_in_str(earlier, name, earlier ? "" : own)) == 0);
-        if (is_inherited && strcmp(own, newest) != 0 && count++ < NAMES_MAX)
-            buf_printf(&text, "%s%s (evaluation %s)", count > 1 ? ", " : "", name, id);
+        /* Otherwise a forced rerun has dropped the part already. */
+        bool is_current = strcmp(newest, json_in_str(last, name, "")) == 0;
+        if (is_inherited && is_current && strcmp(own, newest) != 0 && count++ < NAMES_MAX)
+            buf_printf(&text, "%s%s", count > 1 ? ", " : "", name);
     }
     if (count > NAMES_MAX)
         buf_printf(&text, " and %zu more", count - NAMES_MAX);
-    if (count > 0)
-        self->warning = mem_printf(
-            "This rerun goes back to an earlier evaluation of the class, so it lacks %s. Rerun it "
-            "with what is missing, or after deleting an evaluation that was a mistake.",
-            buf_str(&text));
+    if (count == 0)
+        return 0;
+    return err_refuse(err, ERR_CONFLICT, "slip",
+                      "this rerun goes back to an earlier evaluation of the class, and would drop "
+                      "%s; rerun the latest evaluation, %s, instead",
+                      buf_str(&text), id_eval_format(self->last, last_id));
 }
 
 void series_fini(struct series *self)
@@ -89,5 +94,4 @@ void series_fini(struct series *self)
     json_decref(self->sent);
     json_decref(self->parts_of);
     json_decref(self->senders);
-    free(self->warning);
 }

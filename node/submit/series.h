@@ -15,7 +15,6 @@
 struct series {
     uint64_t ids[SERIES_MAX]; /* for the caller: the evaluations still to add, newest first */
     size_t count;
-    char *warning; /* owned: the result of series_check(); or NULL */
 
     /* private */
     json_t *sent;     /* the hash of each part that the request has uploaded */
@@ -30,8 +29,9 @@ void series_note_sent(struct series *self, const struct doc_req *sent);
 /* Adds an evaluation, which must have its request. The oldest comes first. Keeps nothing of it. */
 void series_add(struct series *self, const struct doc *doc);
 
-/* Sets `warning` if the merged request lacks a part. */
-void series_check(struct series *self, const struct doc_req *merged);
+/* Errors: ERR_CONFLICT slip if the merged request lacks a part that the last evaluation has. */
+int series_check(const struct series *self, const struct doc_req *merged,
+                 struct err *err) ERR_CHECKED;
 
 void series_fini(struct series *self);
 

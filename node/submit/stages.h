@@ -55,9 +55,13 @@ extern const struct submit_stage submit_stage_fetch_kept;
 extern const struct submit_stage submit_stage_read_marking;
 extern const struct submit_stage submit_stage_take_solution;
 
-/* stages_series.c: look for tests and submissions that only other reruns of the class have. */
+/* stages_series.c: refuse a rerun that would drop the tests or submissions of a later one. */
 extern const struct submit_stage submit_stage_list_series;
 extern const struct submit_stage submit_stage_read_series;
+
+/* stages_repeat.c: refuse a new evaluation that repeats a class with adjustments or points. */
+extern const struct submit_stage submit_stage_list_marked;
+extern const struct submit_stage submit_stage_read_marked;
 
 /* stages_inherit.c: relate new tests to those that they replace. */
 extern const struct submit_stage submit_stage_fetch_previous;
@@ -72,6 +76,13 @@ bool submit_needs_previous(const struct submit *self);
 
 /* Refuses new tests because the previous ones cannot be had. Returns ERR_UNAVAILABLE. */
 int submit_refuse_inheriting(const struct submit *self, struct err *err) ERR_CHECKED;
+
+/* Returns the name of the new evaluation, borrowed from `input` or static. */
+const char *submit_request_name(const struct submit_input *input);
+
+/* Returns an owned array of the uploaded projects, followed by the controls (the empty project and
+ * the solution). They borrow from `self`. */
+struct doc_project *submit_request_projects(const struct submit *self);
 
 /* submit_request.c: builds the request with which the new document begins. `out` needs delta_fini()
  * even after an error. Errors: ERR_UNPROCESSABLE "python-missing". */

@@ -185,12 +185,9 @@ static void renew_remarks(struct submit *self)
     struct doc_req *req = &self->announced_req;
     size_t count = 0;
     self->remarks = mem_resize(self->remarks, req->remark_count + 1, sizeof *self->remarks);
-    if (self->series.warning)
-        self->remarks[count++] =
-            (struct doc_ignored){"", self->series.warning, message_code(MESSAGE_NEWER_EVALUATION)};
     for (size_t i = 0; i < req->remark_count && count < DOC_IGNORED_MAX; i++) {
         enum message message = message_identify(req->remarks[i].code, req->remarks[i].why);
-        if (message != MESSAGE_OLD_ORDER && message != MESSAGE_NEWER_EVALUATION)
+        if (message != MESSAGE_OLD_ORDER)
             self->remarks[count++] = req->remarks[i];
     }
     req->remarks = self->remarks;

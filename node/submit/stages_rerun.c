@@ -263,6 +263,7 @@ static int merge_earlier(struct submit *self, const struct submit_facts *facts,
         return err->code;
     if (projects->project_count == 1)
         self->input.rerun.folder = projects->projects[0].folder;
+    self->input.rerun.is_forced = self->input.is_forced;
     *out = (struct submit_effect){.kind = SUBMIT_MERGE,
                                   .earlier = steal_ptr(&self->earlier),
                                   .rerun = &self->input.rerun,

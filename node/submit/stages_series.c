@@ -1,14 +1,6 @@
 /* The stages that compare the merged request of a class's rerun with the other evaluations of that
- * class (series.h). They read none if it continues from the latest, and that lacked nothing. */
+ * class (series.h). They read none if it continues from the latest. */
 #include "node/submit/stages.h"
-
-static bool inherits_warning(const struct doc_req *req)
-{
-    for (size_t i = 0; i < req->remark_count; i++)
-        if (message_identify(req->remarks[i].code, NULL) == MESSAGE_NEWER_EVALUATION)
-            return true;
-    return false;
-}
 
 static int list_series(struct submit *self, const struct submit_facts *facts,
                        struct submit_effect *out, struct err *err)
@@ -17,11 +9,12 @@ static int list_series(struct submit *self, const struct submit_facts *facts,
     struct series *series = &self->series;
     (void)out;
     (void)err;
-    if (!facts->list_series || !(doc_has_given_tests(req) || doc_student_count(req) > 1))
+    if (self->input.is_forced || !facts->list_series ||
+        !(doc_has_given_tests(req) || doc_student_count(req) > 1))
         return 0;
     size_t count = facts->list_series(facts->order_arg, req->origin ? req->origin : req->rerun_of,
                                       series->ids);
-    series->count = series->ids[0] != req->rerun_of || inherits_warning(req) ? count : 0;
+    series->count = series->ids[0] != req->rerun_of ? count : 0;
     return 0;
 }
 
@@ -42,15 +35,13 @@ static int add_to_series(struct submit *self, const struct submit_event *event,
                          const struct submit_facts *facts, struct err *err)
 {
     (void)facts;
-    (void)err;
     struct access_subject subject =
         event->doc ? access_subject_of(event->doc) : (struct access_subject){0};
     if (event->doc && event->doc->req && access_allows(&self->input.viewer, ACCESS_READ, &subject))
         series_add(&self->series, event->doc);
     if (self->series.count > 0)
         return SUBMIT_STAGE_AGAIN;
-    series_check(&self->series, self->delta.req);
-    return 0;
+    return series_check(&self->series, self->delta.req, err);
 }
 
 const struct submit_stage submit_stage_read_series = {request_oldest, add_to_series};

@@ -17,15 +17,15 @@
     &submit_stage_survey, &submit_stage_check, &submit_stage_derive_solution,                      \
         &submit_stage_add_controls, &submit_stage_conceal
 #define MERGE                                                                                      \
-    &submit_stage_find_earlier, &submit_stage_merge_earlier, &submit_stage_list_series,            \
-        &submit_stage_read_series, &submit_stage_fetch_kept, &submit_stage_store,                  \
+    &submit_stage_find_earlier, &submit_stage_merge_earlier, &submit_stage_fetch_kept,             \
+        &submit_stage_list_series, &submit_stage_read_series, &submit_stage_store,                 \
         &submit_stage_announce
 #define ACCEPT &submit_stage_store, &submit_stage_build_request, &submit_stage_announce
 
 /* The last stage of each row decides the outcome. A stage skips an archive that was not sent. */
 static const struct submit_stage *const stages_by_kind[SUBMIT_KINDS][STAGES_MAX] = {
     [SUBMIT_ARCHIVE] = {BEGIN, &submit_stage_read_changed, &submit_stage_fetch_base, UNPACK, CHECK,
-                        ACCEPT},
+                        &submit_stage_list_marked, &submit_stage_read_marked, ACCEPT},
     [SUBMIT_CHECK] = {BEGIN, UNPACK, CHECK, ACCEPT},
     [SUBMIT_REPOSITORIES] = {BEGIN, UNPACK, &submit_stage_name_repositories, CHECK, ACCEPT},
     [SUBMIT_SEARCH] = {BEGIN, &submit_stage_pack_programs, ACCEPT},

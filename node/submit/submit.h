@@ -16,6 +16,16 @@
 #include "node/submit/submit_grading.h"
 #include "runner/git/url.h"
 
+#define SUBMIT_MARKED_MAX 32 /* the newest classes of one name that are compared */
+
+/* Classes with adjustments or points, newest first. */
+struct submit_marked {
+    struct {
+        uint64_t first, latest; /* evaluations; the same if the class has no rerun */
+    } items[SUBMIT_MARKED_MAX];
+    size_t count;
+};
+
 /* The node and its mesh at the time of an event. Borrowed for the step. */
 struct submit_facts {
     uint64_t now_ms; /* wall clock */
@@ -31,7 +41,10 @@ struct submit_facts {
     uint64_t (*find_order)(const void *arg, const struct doc_req *req);
     /* Lists the reruns of `origin` as order_list_series() does. May be NULL. */
     size_t (*list_series)(const void *arg, uint64_t origin, uint64_t out[SERIES_MAX]);
-    const void *order_arg; /* for both */
+    /* Lists classes as order_list_marked() does. May be NULL. */
+    void (*list_marked)(const void *arg, const struct viewer *viewer, const char *name,
+                        struct submit_marked *out);
+    const void *order_arg; /* for all three */
 };
 
 enum submit_effect_kind {
@@ -146,9 +159,11 @@ struct submit {
         struct hash patch;
         bool is_listed;
         bool has_overlay;
-    } changed;                 /* the only project of the earlier evaluation; or zero */
-    const struct doc *earlier; /* the evaluation to rerun; set only within one step */
-    struct series series;      /* the other evaluations of its class */
+    } changed;                   /* the only project of the earlier evaluation; or zero */
+    const struct doc *earlier;   /* the evaluation to rerun; set only within one step */
+    struct series series;        /* the other evaluations of its class */
+    struct submit_marked marked; /* the classes that a new evaluation may repeat */
+    size_t marked_read;          /* counts two evaluations for each of them */
     struct submit_bundle *bundles;
     struct secret secret; /* borrows from the input */
     struct hash sealed;

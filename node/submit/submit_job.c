@@ -436,6 +436,7 @@ static struct submit_effect next_effect(struct submit_job *self, const struct su
                                  .git_hosts = config->git_hosts,
                                  .find_order = order_find,
                                  .list_series = order_list_series,
+                                 .list_marked = order_list_marked,
                                  .order_arg = self->backend};
     rand_system(&facts.random, sizeof facts.random);
     return submit_step(&self->submit, event, &facts);

@@ -20,9 +20,7 @@ struct draft {
     char *more_remarks;
 };
 
-/* Returns an owned array of the projects, followed by the controls (the empty project and the
- * solution). */
-static struct doc_project *make_projects(const struct submit *self)
+struct doc_project *submit_request_projects(const struct submit *self)
 {
     const struct intake_result *result = &self->unpacked[SUBMIT_PROJECTS];
     const char *archive = self->input.filename ? self->input.filename : "upload.zip";
@@ -86,7 +84,7 @@ static void add_notes(struct draft *self, const struct submit_grading *grading)
     self->req.remark_count = count + kept;
 }
 
-static const char *name_of(const struct submit_input *input)
+const char *submit_request_name(const struct submit_input *input)
 {
     static const char *const defaults[SUBMIT_KINDS] = {[SUBMIT_REPOSITORIES] = STORE_UNNAMED_URLS,
                                                        [SUBMIT_SEARCH] = "search",
@@ -102,11 +100,12 @@ static void draft_init(struct draft *self, const struct submit *submit,
     const struct submit_input *input = &submit->input;
     const struct intake_result *result = &submit->unpacked[SUBMIT_PROJECTS];
     const struct intake_result *tests = &submit->unpacked[SUBMIT_TESTS];
-    *self = (struct draft){.projects = make_projects(submit), .grading = submit->grading.doc};
+    *self =
+        (struct draft){.projects = submit_request_projects(submit), .grading = submit->grading.doc};
     self->req =
         (struct doc_req){.created_ms = facts->now_ms,
                          .kind = input->kind == SUBMIT_REPOSITORIES ? DOC_GIT : DOC_ZIP,
-                         .name = name_of(input),
+                         .name = submit_request_name(input),
                          .options = input->options.doc,
                          .body = input->digest,
                          .key = input->key,

@@ -46,6 +46,13 @@ class Desk:
                 self.document = self.node.wait_done(self.id)
         return " ".join(text.split())
 
+    def refusal(self, command: str) -> str:
+        """Like type(), for a command that the node must refuse as a slip."""
+        before = self.id
+        text = self.type(command)
+        assert self.id == before and self.exit_code >= 2 and "--force" in text, text
+        return text
+
     @property
     def marks(self) -> list[float | None]:
         marks = (project.get("mark", project["nota"]) for project in self.document["projects"].values())

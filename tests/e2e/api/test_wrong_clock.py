@@ -57,7 +57,7 @@ def test_later_evaluations_follow_one_from_the_future(tmp_path: Path) -> None:
 
         assert right.request("PUT", f"/evaluation/{first}/name", b'{"name": "exam"}').status == 200
         third = upload(right, "exam")
-        fourth = right.request("POST", f"/evaluation/{first}/rerun").json()["id"]
+        fourth = right.request("POST", f"/evaluation/{first}/rerun?force=1").json()["id"]
         for id in (third, fourth):
             mesh.wait_same(id)
         ahead.stop()

@@ -170,6 +170,7 @@ def fixture_id(school: Node) -> str:
                        headers={"Authorization": f"Bearer {STAFF}"})
     assert ask(school, STAFF, "GET", f"/evaluation/{id}?wait=180").json()["status"] == "done"
     set_criteria(school, id, tests=10, style=4, relatório=6)
+    assert ask(school, STAFF, "PUT", f"/evaluation/{id}/name", {"name": id}).status == 200  # the next test repeats it
     return id
 
 

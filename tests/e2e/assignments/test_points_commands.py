@@ -55,10 +55,10 @@ def line_of(text: str, start: str) -> str:
     return line
 
 
-def start_class(client: Client, name: str) -> None:
+def start_class(client: Client, name: str, *words: str) -> None:
     for student in "Ana", "Rui":
         client.write(f"class/{student}/calc.py", HALF)
-    client("run", "class", "--tests", "tests", "--name", name, code=1)
+    client("run", "class", "--tests", "tests", "--name", name, *words, code=1)
 
 
 def start_course(client: Client, **settings: object) -> Course:
@@ -146,7 +146,7 @@ def test_the_table_goes_out_and_comes_back(client: Client) -> None:
     client("adjust", "proof", "Rui", "--points", "style=0")
     assert "kept: Ana: 3; the total is 12.50" in client("export", "proof", "--into", "grades.csv", "--keep-marks")
 
-    start_class(client, "proof")
+    start_class(client, "proof", "--force")
     assert "has the same name, and has criteria that this one lacks" in client("export", "proof")
 
 

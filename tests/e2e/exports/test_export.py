@@ -229,14 +229,14 @@ def test_an_export_warns_of_adjustments_in_another_run_of_the_class(node: Node) 
                               capture_output=True, text=True, check=True)
         return [line for line in done.stderr.splitlines() if "no sandbox" not in line]
 
-    def run() -> str:
-        files = zips.of_files({"ana/test_a.py": zips.passing(1)})
+    def run(tests: int) -> str:
+        files = zips.of_files({"ana/test_a.py": zips.passing(tests)})
         return str(node.wait_done(node.submit(files, fields=[("name", None, None, b"lab 1 & 2")]))["id"])
 
-    first = run()
+    first = run(1)
     said("adjust", first, "ana", "12", "-m", "late")
     assert said("export", "lab 1") == []
-    second = run()
+    second = run(2)
     choice, warning = said("export", "lab 1")
     assert f"using the latest, evaluation {second} " in choice
     assert first in warning and "1 adjusted mark," in warning

@@ -27,7 +27,7 @@ def desk(front: Node, tmp_path: Path) -> Desk:
 
 def test_late_students_and_adjustments_stay(desk: Desk) -> None:
     desk.write({"late/sven/plot.py": GOOD})
-    desk.type("run class --tests first")
+    desk.type("run class --tests first --name adjusted")
     desk.type("rerun ID --changed late")
     desk.type("adjust ID sven 15 --comment Agreed")
     text = desk.type("rerun ID --tests fixed")
@@ -61,7 +61,7 @@ def test_withheld_marks_need_no_second_upload(desk: Desk) -> None:
     desk.type("rerun ID --solution draft")
     withheld = desk.id
     assert desk.marks == [None, None]
-    for cure in "--solution solution", "--trust-tests":
+    for cure in "--trust-tests", "--solution solution":
         assert "nora: no mark -> 20.00" in desk.type(f"rerun {withheld} {cure}")
 
 

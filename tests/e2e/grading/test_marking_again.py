@@ -89,31 +89,43 @@ def test_a_layout_of_their_own_stays_with_a_warning(desk: Desk) -> None:
 
 @pytest.mark.parametrize("newer, forked, lacks", [("--tests fixed", "--changed ulla", "the corrected tests"),
                                                   ("--changed ulla", "--tests fixed", "the submission of ulla")])
-def test_a_rerun_of_an_earlier_evaluation_warns_until_it_is_whole(desk: Desk, newer: str, forked: str,
-                                                                  lacks: str) -> None:
+def test_a_rerun_that_would_drop_later_work_is_refused(desk: Desk, newer: str, forked: str, lacks: str) -> None:
     desk.write({"ulla/plot.py": GOOD})
     desk.type("run class --tests first")
     first = desk.id
     desk.type("rerun ID " + newer)
     second = desk.id
-    for command in f"rerun {first} {forked}", "export ID", "rerun ID --changed class":
-        assert f"so it lacks {lacks} (evaluation {second})." in desk.type(command)
+    assert f"would drop {lacks}; rerun the latest evaluation, {second}," in desk.refusal(f"rerun {first} {forked}")
+    desk.type(f"rerun {first} {forked} --force")
+    forced = desk.id
+    for command in "rerun ID --failed", f"rerun {forced} --failed":  # the dropped work stays dropped
+        assert "warning" not in desk.type(command).replace("warning: no sandbox", "") and desk.exit_code < 2
     for cure in f"rerun ID {newer}", f"rerun {second} {forked}", f"rerun {first} {newer} {forked}":
         desk.type(cure)
-        assert desk.marks == [20, 10, 20] and desk.warnings("newer-evaluation") == []
+        assert desk.marks == [20, 10, 20] and desk.exit_code < 2
 
 
 def test_a_second_late_student_in_the_same_folder(desk: Desk) -> None:
-    desk.write({"monday/extensions/ulla/plot.py": GOOD, "friday/extensions/veit/plot.py": HALF})
+    desk.write({"monday/extensions/ulla/plot.py": HALF, "tuesday/extensions/Ulla/plot.py": GOOD,
+                "friday/extensions/veit/plot.py": HALF})
     desk.type("run class --tests fixed")
-    for _ in range(2):
-        desk.type("rerun ID --changed monday/extensions")
-        assert desk.warnings("other-folder") == []
-    for command in "rerun ID --changed friday/extensions", "export ID":
-        assert "warning: extensions/veit replaces extensions/ulla" in desk.type(command)
-    desk.type("rerun ID --changed monday/extensions/ulla")
+    for day in "monday", "monday", "tuesday":
+        desk.type(f"rerun ID --changed {day}/extensions")
+    assert desk.marks == [20, 20, 10]
+    assert "extensions/veit would replace extensions/Ulla" in desk.refusal("rerun ID --changed friday/extensions")
     desk.type("rerun ID --changed friday/extensions/veit")
-    assert desk.marks[-2:] == [20, 10] and desk.warnings("other-folder") == []
+    assert desk.marks == [20, 20, 10, 10]
+    desk.type("rerun ID --changed friday/extensions --force")
+    assert desk.marks == [10, 20, 10, 10]
+
+
+@pytest.mark.parametrize("student, first, second", [("piet", "draft", "final"), ("ulla", "hw3", "hw3-fixed")])
+def test_a_student_corrects_late_work_in_another_folder(desk: Desk, student: str, first: str, second: str) -> None:
+    desk.write({f"monday/{student}/{first}/plot.py": "A = B = 0\n", f"friday/{student}/{second}/plot.py": GOOD})
+    desk.type("run class --tests fixed")
+    for day, mark in ("monday", 0), ("friday", 20):
+        desk.type(f"rerun ID --changed {day}/{student}")
+        assert desk.marks[-1] == mark
 
 
 def write_steps(desk: Desk, folder: str, command: str, minutes: float) -> None:

@@ -214,10 +214,10 @@ def test_the_client(node: Node, tmp_path) -> None:
     assert code == 0 and all(f"{name} " in text for name in ("ana", "max", "tom")), text
     newest = node.get_json("/evaluation?by=desk")["items"][0]
     assert newest["rerun_of"] == first and newest["mean_nota"] == 20
-    code, text = client("rerun", first, "--failed", "--json")
-    document, end = json.JSONDecoder().raw_decode(text)
-    assert code == 1 and ran(document) == {"max": ["mul"]}
-    assert f"the submission of tom (evaluation {newest['id']})" in text[end:]
+    code, text = client("rerun", first, "--failed")
+    assert code > 1 and f"the submission of tom; rerun the latest evaluation, {newest['id']}," in text, text
+    code, text = client("rerun", first, "--failed", "--json", "--force")
+    assert code == 1 and ran(json.JSONDecoder().raw_decode(text)[0]) == {"max": ["mul"]}
     code, text = client("rerun", first, "--project", "eva")
     assert code == 4 and "eva" in text, text
     code, text = client("tests", first, "--failed", "--project", "eva")

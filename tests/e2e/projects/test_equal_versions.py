@@ -96,7 +96,7 @@ def test_reruns_inherit_and_lose_only_what_the_index_has_lost(tmp_path: Path, in
         del index.files["/simple/tidelib/"]
         publish(index, 3)
         forget_environments(node)
-        again = client(node, "rerun", first)
+        again = client(node, "rerun", first, "--force")
         assert versions(node, again) == [3] * 2
         warning, = (each["why"] for each in node.evaluation(again)["warnings"] if each["kind"] == "versions-lost")
         assert re.findall(r"[\w-]+==[\d.]+", warning) == ["tidelib==1.0"]

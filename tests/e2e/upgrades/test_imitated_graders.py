@@ -99,7 +99,7 @@ def test_equal_files_never_get_two_marks(old_node: Node, name: str) -> None:
     else:
         late = marks(evaluate(node, path + "/rerun", [pack(Eva=lesson.rui)]))
         assert late["Eva"] == late["Rui"]
-    assert marks(evaluate(node, path + "/rerun", [tests])) == fresh
+    assert marks(evaluate(node, path + "/rerun?force=1", [tests])) == fresh
     course.hand_in("Eva", lesson.rui)
     assert course.wait_marked() == in_course
     assert course.ask("POST", course.path + "/tests", [tests]).json()["tests"]["marking_rules"] == 1
