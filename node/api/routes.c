@@ -21,6 +21,7 @@ const struct route api_routes[] = {
     ROUTE("POST",   "/preview",                               ACCESS_SUBMIT,  EARLY, DRY_RUN, UPLOAD(preview_form)),
     ROUTE("POST",   "/check",                                 ACCESS_SUBMIT,  EARLY, UPLOAD(check_form)),
     ROUTE("POST",   "/evaluation/:id/rerun",                  ACCESS_CHANGE,  UPLOAD(rerun_form)),
+    ROUTE("POST",   "/evaluation/:id/preview/rerun",          ACCESS_CHANGE,  DRY_RUN, UPLOAD(rerun_form)),
     ROUTE("PUT",    "/evaluation/:id/handed-back",            ACCESS_CHANGE,  EVALUATION(handed_back_store)),
     ROUTE("DELETE", "/evaluation/:id",                        ACCESS_CHANGE,  CANCEL),
     ROUTE("GET",    "/evaluation",                            ACCESS_READ,    FRESH(listing_show)),

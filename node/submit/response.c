@@ -2,11 +2,14 @@
  * were found, an error, or the 202 with the new evaluation's id. */
 #include "node/submit/response.h"
 
+#include "node/marks/points.h"
 #include "node/report/document.h"
 #include "node/report/evaluation.h"
+#include "node/report/reviews.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
+#include <string.h>
 
 /* ---- a preview ------------------------------------------------------------------------------- */
 
@@ -73,6 +76,57 @@ static void send_preview(struct http_exchange *x, const struct submit *submit)
     json_out_close_object(&out);
     buf_putc(&text, '\n');
     http_reply_json(x, 200, &text);
+}
+
+/* Writes the projects of a rerun that `earlier` lacks, or has with other files. */
+static void put_changes(struct json_out *out, const struct doc_req *req, const struct doc *earlier,
+                        const struct doc *review)
+{
+    char hex[HASH_HEX];
+    owned_json *trees = json_object();
+    for (uint32_t p = 0; p < doc_student_count(earlier->req); p++) {
+        struct doc_project project;
+        doc_project(earlier, p, &project);
+        json_object_set_new(trees, project.name, json_string(hash_hex(&project.tree, hex)));
+    }
+    json_out_key_object(out, "projects");
+    for (size_t p = 0; p < doc_student_count(req); p++) {
+        const struct doc_project *project = &req->projects[p];
+        const char *tree = json_in_str(trees, project->name, NULL);
+        if (tree && strcmp(tree, hash_hex(&project->tree, hex)) == 0)
+            continue;
+        json_out_key_object(out, project->name);
+        document_put_student(out, project->name, &project->student);
+        json_out_key_str(out, "change", tree ? "replaced" : "added");
+        json_out_key_bool(out, "adjusted",
+                          review_has_mark(review, review_project_id(project->name)));
+        json_out_key_bool(out, "has_points", points_exist(review, project->name));
+        json_out_close_object(out);
+    }
+    json_out_close_object(out);
+}
+
+static void send_rerun_preview(const struct request *request, const struct submit *submit)
+{
+    const struct doc_req *req = submit->delta.req;
+    struct err err = ERR_INIT;
+    const struct doc *review = reviews_find(request->backend, req->origin);
+    const struct doc *earlier = store_find(request->backend->config.store, req->rerun_of, NULL);
+    if (!earlier || !earlier->req) {
+        (void)err_refuse(&err, ERR_NOT_FOUND, "evaluation-not-found", "the evaluation was deleted");
+        http_reply_problem(request->x, &err);
+        return;
+    }
+    owned_buf text = BUF_INIT;
+    struct json_out out;
+    json_out_init(&out, &text);
+    json_out_open_object(&out);
+    put_changes(&out, req, earlier, review);
+    put_ignored(&out, req);
+    put_remarks(&out, req);
+    json_out_close_object(&out);
+    buf_putc(&text, '\n');
+    http_reply_json(request->x, 200, &text);
 }
 
 /* ---- the other outcomes ---------------------------------------------------------------------- */
@@ -147,7 +201,10 @@ void response_send(const struct request *request, const struct submit *submit, i
         return;
     }
     if (outcome->kind == SUBMIT_PREVIEWED) {
-        send_preview(request->x, submit);
+        if (submit->input.kind == SUBMIT_RERUN)
+            send_rerun_preview(request, submit);
+        else
+            send_preview(request->x, submit);
         return;
     }
     assert(outcome->kind == SUBMIT_ACCEPTED);

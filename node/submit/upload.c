@@ -53,6 +53,7 @@ static struct upload *upload_new(const struct request *request, enum submit_kind
         return NULL;
     struct submit_input *input = submit_job_input(job);
     input->kind = kind;
+    input->is_dry_run = kind == SUBMIT_RERUN && request_is_dry_run(request);
     input->is_forced = request_is_forced(request);
     input->viewer = request->viewer;
     input->who = submitter.id;

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 import zips
+from described import check, described
 from desk import FIXED, GOOD, HALF, Desk
 from node import Node, form
 
@@ -81,3 +82,17 @@ def test_a_retry_is_no_second_run(node: Node) -> None:
     assert node.request("POST", "/evaluation", body, keyed).json()["id"] == id
     refused = node.request("POST", "/evaluation", body, {"Content-Type": kind})
     assert (refused.status, refused.json()["code"]) == (409, "slip")
+
+
+def test_the_preview_of_late_submissions(desk: Desk) -> None:
+    desk.type("run class --tests fixed --name previewed")
+    desk.output("criteria ID tests=10 style=10")
+    desk.output("adjust ID piet --points style=3")
+    late = {"nora/plot.py": GOOD, "piet/plot.py": GOOD, "ulla/report.pdf": "%PDF"}
+    found = desk.node.request("POST", f"/evaluation/{desk.id}/preview/rerun", zips.of_files(late),
+                              {"Content-Type": "application/zip"}).json()
+    check(described(), {"$ref": "#/RerunPreview"}, found)
+    assert {name: (row["change"], row["has_points"]) for name, row in found["projects"].items()} == {
+        "piet": ("replaced", True), "ulla": ("added", False)}
+    assert [row["code"] for row in found["remarks"] if row["path"] == "ulla"] == ["late-submission", "no-python"]
+    assert desk.node.get_json("/evaluation?name=previewed")["evaluations"] == [desk.id]
