@@ -168,8 +168,7 @@ static const char *why_no_worth(const struct doubts *self, bool has_tests)
     if (!is_nothing_set_up(self->summary))
         return "the instructor's files have no test that pytest can run";
     bool is_empty_alone = self->summary->project_count + self->summary->control_count == 1;
-    if (is_empty_alone &&
-        summary_lacks_setup_file(summary_control(self->summary, DOC_CONTROL_EMPTY)))
+    if (is_empty_alone && self->doc->req->given_setup)
         return "the tests could not be set up for an empty project. If the set-up needs a "
                "student's files, name a solution";
     return "the tests could not be set up for any project";

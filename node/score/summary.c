@@ -688,13 +688,6 @@ bool summary_has_full_marks(const struct summary_project *project)
     return project->marks.nota_e5 >= project->marks.scale * 100000;
 }
 
-bool summary_lacks_setup_file(const struct summary_project *project)
-{
-    const char *said = project->outcome == OUTCOME_SETUP_FAILED ? project->message : NULL;
-    return said && (strstr(said, "No such file") || strstr(said, "No rule to make target") ||
-                    strstr(said, "no makefile found"));
-}
-
 bool summary_has_given_result(const struct summary_module *module)
 {
     return module->is_given && module->rec && module->blame != BLAME_CLUSTER;

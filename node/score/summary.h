@@ -270,9 +270,6 @@ bool summary_has_run(const struct summary *self, const struct summary_project *p
 /* By `marks`, even if the project has no mark. */
 bool summary_has_full_marks(const struct summary_project *project);
 
-/* Whether the project's set-up failed for a missing file, by the words of Python, sh or make. */
-bool summary_lacks_setup_file(const struct summary_project *project);
-
 /* Says whether a module is the instructor's, and has a record that counts. */
 bool summary_has_given_result(const struct summary_module *module);
 

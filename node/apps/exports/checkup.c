@@ -50,9 +50,8 @@ static void put_verdict(struct json_out *out, const struct weights *weights)
     } else if (summary->withheld) {
         problems[count++] = summary->withheld;
     } else {
-        /* A set-up may need a student's files, and the solution has shown that it then works. */
-        if (empty->outcome == OUTCOME_SETUP_FAILED &&
-            !(solution && summary_lacks_setup_file(empty)))
+        /* A set-up may need a student's files, so a solution decides whether it works. */
+        if (empty->outcome == OUTCOME_SETUP_FAILED && !solution)
             problems[count++] = "The tests cannot be set up.";
         if (summary_has_full_marks(empty))
             problems[count++] =

@@ -99,10 +99,11 @@ def test_a_solution_checks_a_command_that_needs_the_students_files(node: Node, t
     code, said = check()
     assert code != 0 and "If the set-up needs a student's files, name a solution." in said, said
 
-    # A student need not have all that the solution has, so a missing module may be the instructor's fault.
-    write(tmp_path, {"tests/testmesh.ini": "setup = python -m build"})
+    write(tmp_path, {"tests/testmesh.ini": "setup = python -m build"})  # an error that names no file
     code, said = check("--solution", "good")
-    assert code == 1 and "The tests cannot be set up." in said, said
+    assert code == 0 and "could not be checked on an empty project" in said, said
+    code, said = check()
+    assert code != 0 and "name a solution" in said, said
 
 
 @pytest.mark.ci
