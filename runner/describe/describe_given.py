@@ -12,11 +12,9 @@ from typing import Any, Dict, List, Optional, Set
 from describe_imported import read_code, read_students_code, select_imported
 from describe_lists import Lists
 from describe_project import Project, abbreviate_list
-from describe_requirements import (
-    BASE_FILES, TEST_FILES, ListBuilder, PackageList, find_given_list, has_given_settings, is_given, locate_given,
-)
+from describe_requirements import BASE_FILES, TEST_FILES, ListBuilder, PackageList, find_given_list, has_given_settings
 from describe_rows import BARE, VERSIONED, Row, package_names, valid_names
-from describe_settings import read_settings
+from describe_settings import is_given, locate_given, read_settings
 
 
 def follows_given_list(project: Project) -> bool:

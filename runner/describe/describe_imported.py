@@ -7,7 +7,7 @@ from typing import Dict, List, NamedTuple, Set, Tuple
 
 from describe_developers import EXTRA_MODULES, list_imports, modules_of, standard_modules
 from describe_project import INPUT_ERRORS, Project, abbreviate_list, read_once, strings
-from describe_requirements import is_given
+from describe_settings import is_given
 from describe_tests import SOURCES_MAX, list_sources
 
 DYNAMIC_IMPORT = re.compile(r"\b(import_module|__import__)\b")

@@ -4,7 +4,6 @@ find_requirements() tries the RULES in order, and the first source that exists w
 requirements files, and the package metadata. Includes are expanded, and each row gets its place and author. The rows
 are still untrusted; describe_reader.py checks them afterwards.
 """
-import hashlib
 import os
 import re
 from dataclasses import dataclass, field, replace
@@ -21,7 +20,7 @@ from describe_reader import Rejection, is_requirement
 from describe_rows import (
     CONSTRAINT_OPTIONS, Place, Row, Rows, join_marker, make_relative, offer_index, parse_items, parse_lines, parse_row,
 )
-from describe_settings import NAME, nearest_files, read_settings
+from describe_settings import MOVED_TO_TOP, NAME, is_given, nearest_files, read_settings
 from describe_sources import general_indexes, uv_settings, with_sources
 from describe_tests_require import add_tests_require
 from describe_tools import TEST_NAMES, Group, label_extra
@@ -42,8 +41,6 @@ TEST_FILES = tuple(
 BASE_FILES = ("requirements.txt", "requirements/base.txt", "requirements/requirements.txt",
               "requirements/main.txt", "requirements/common.txt", "requirements/default.txt")
 GIVEN_FILES = ("requirements.txt", "tests/requirements.txt", "test/requirements.txt")
-# Clients take these out of an instructor's folder tests, as in folders_is_read_at_top() in C.
-MOVED_TO_TOP = re.compile(r"(\./)?requirements[^/\\]*\.txt", re.I)
 LOCK_FILES = {"uv.lock", "pylock.toml", "poetry.lock", "pdm.lock", "Pipfile.lock"}
 # Lock files that no rule reads, each with advice on how to export it.
 OTHER_LOCKS = (
@@ -489,19 +486,6 @@ def from_pylock(project: Project, lines: ListBuilder) -> Found:
         return None
     lines.put_list(pylock_rows(lock, TEST_GROUPS), "pylock.toml")
     return "pylock.toml", "pylock.toml lists every version"
-
-
-def locate_given(project: Project, name: str) -> Tuple[str, str]:
-    """Returns the path of the folder .testmesh, and the hash under which it knows the file `name`
-    (runner/intake/given/reserved.h)."""
-    path = os.fsencode(os.path.normpath(os.path.join(project.folder, name)))
-    return project.ancestors[-1] + ".testmesh/", hashlib.blake2b(path, digest_size=32).hexdigest()
-
-
-def is_given(project: Project, name: str) -> bool:
-    """Whether a file of code, settings or requirements is the instructor's."""
-    reserved, digest = locate_given(project, name)
-    return digest in (project.read(reserved + "given") or "")
 
 
 def has_given_settings(project: Project) -> bool:

@@ -3,6 +3,7 @@
 The file is parsed in C, which also finds unknown names (runner/intake/given/ini_files.h) and checks most values
 (proto/base/settings.tbl). A mistake is never a reason not to run, but it fails a project's own tests: see
 read_values(). An instructor's upload is refused for it: see find_mistake()."""
+import hashlib
 import json
 import os
 import re
@@ -15,6 +16,8 @@ from packaging.specifiers import InvalidSpecifier, SpecifierSet
 
 NAME = "testmesh.ini"
 PACKAGE_KEYS = ("requirements", "dependencies")
+# Clients take these out of an instructor's folder tests, as in folders_is_read_at_top() in C.
+MOVED_TO_TOP = re.compile(r"(\./)?requirements[^/\\]*\.txt", re.I)
 QUOTES = "\"'`«»‘’‚“”„"
 
 
@@ -232,11 +235,35 @@ def read_requirements(project: Project, text: str) -> Tuple[List[str], List[str]
     return [name for name in files if name], items
 
 
+def locate_given(project: Project, name: str) -> Tuple[str, str]:
+    """Returns the path of the folder .testmesh, and the hash under which it knows the file `name`
+    (runner/intake/given/reserved.h)."""
+    path = os.fsencode(os.path.normpath(os.path.join(project.folder, name)))
+    return project.ancestors[-1] + ".testmesh/", hashlib.blake2b(path, digest_size=32).hexdigest()
+
+
+def is_given(project: Project, name: str) -> bool:
+    """Whether a file of code, settings or requirements is the instructor's."""
+    reserved, digest = locate_given(project, name)
+    return digest in (project.read(reserved + "given") or "")
+
+
+def list_folders_of_tests(project: Project) -> List[str]:
+    """Returns the folders from which an upload may have moved testmesh.ini to the top: those named like tests/."""
+    return sorted(entry.name for entry in os.scandir(project.root)
+                  if re.search("test|prueba", entry.name, re.I) and entry.is_dir())
+
+
 def find_named_file(project: Project, name: str) -> Optional[str]:
-    """Returns the path of a file that a setting names, or None. The folder of the instructor's testmesh.ini is searched
-    before the project's folder."""
+    """Returns the path of a file that a setting names, or None. For the instructor's testmesh.ini, the files that were
+    sent beside it come before the project's."""
     name = unquote(name)
-    beside = [os.path.join(project.ancestors[-1], os.path.dirname(file["path"])) for file in nearest_files(project)[-1:]
-              if file.get("place", file["path"]) != file["path"]]
-    paths = (os.path.join(folder, path) for folder in [*beside, ""] for path in (name, name.replace("\\", "/")))
-    return next(filter(None, map(project.find, paths)), None)
+    folders = [""]
+    for file in nearest_files(project)[-1:]:
+        if file.get("place", file["path"]) != file["path"]:
+            folders.insert(0, os.path.join(project.ancestors[-1], os.path.dirname(file["path"])))
+        elif file["is_given"] and not MOVED_TO_TOP.fullmatch(name):
+            folders += list_folders_of_tests(project)
+    paths = (os.path.join(folder, path) for folder in folders for path in (name, name.replace("\\", "/")))
+    found = list(filter(None, map(project.find, paths)))
+    return min(found, key=lambda path: not is_given(project, path), default=None)
