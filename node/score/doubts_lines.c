@@ -1,8 +1,8 @@
 /* Warns of lines in the sections [points] and [hidden] of testmesh.ini that match no test function.
- * Only the results show which functions exist, so this cannot be checked at upload, when lines that
- * match no file are refused. A mistyped line of [hidden] would reveal a test, so its whole file is
- * hidden instead. In the parsed lines, `what` is the pattern, and `is_of_format` marks a line that
- * came from another grader's files. */
+ * Only the results show which functions exist, so the upload is refused only for the clear cases. A
+ * mistyped line of [hidden] would reveal a test, so its whole file is hidden instead. In the parsed
+ * lines, `what` is the pattern, and `is_of_format` marks a line that came from another grader's
+ * files. */
 #include "node/score/doubts.h"
 
 #include "proto/base/mem.h"

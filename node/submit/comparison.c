@@ -1,5 +1,5 @@
-/* Lists the test functions of both versions, and follows each hidden test into the new one: to the
- * same module if it is there, else to any newly arrived function of the same name. Then the two
+/* Lists the test functions of both versions, and follows each test into the new one: to the same
+ * module if it is there, else to a newly arrived function of the same name. Then the two
  * visibilities are compared. The lists come from the "survey", which finds functions without
  * running the tests; for the previous tests, results add the generated ones. */
 #include "node/submit/comparison.h"
@@ -8,26 +8,30 @@
 #include "node/marks/visibility.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/base/message.h"
-#include "proto/base/str.h"
 
 #include <assert.h>
 #include <string.h>
 
-#define NOTE_BYTES (DOC_TEXT_MAX / 2) /* a longer list goes on in another note */
-#define NOTES_MAX  16                 /* for each kind of change */
+/* A list of names ends after this many bytes. Several slips share the text of one error. */
+#define SLIP_LIST_BYTES    80
+#define WARNING_LIST_BYTES (DOC_TEXT_MAX / 2)
 
-enum change { LOST, SHOWN, NAMED, PUBLISHED, GONE, UNKNOWN, CHANGES };
+enum change { LOST, SHOWN, NAMED, PUBLISHED, FILES, GONE, UNKNOWN, CHANGES };
 
-static const char *const openings[CHANGES] = {
-    [LOST] = "the new tests replace the previous ones as a whole, so these files are gone",
-    [SHOWN] = "these hidden tests become visible to students",
-    [NAMED] = "students now see the names of these hidden tests",
-    [PUBLISHED] = "these hidden tests now become visible when you publish",
-    [GONE] =
-        "these hidden tests are gone; if you have renamed them, check that they are still hidden",
-    [UNKNOWN] = ("these files hide tests as they run, so only the check of the new tests shows "
-                 "which are visible")};
+static const struct {
+    const char *opening;
+    const char *remedy; /* only slips have one */
+} texts[CHANGES] = {
+    [LOST] = {"the new tests lack these files, whose test functions are nowhere else",
+              "; send all tests, because they replace the previous ones as a whole"},
+    [SHOWN] = {"these hidden tests become visible to students", "; list them in [hidden]"},
+    [NAMED] = {"students get the names of these hidden tests", "; hide them with \"count\""},
+    [PUBLISHED] = {"these hidden tests become visible when you publish", ""},
+    [FILES] = {"the new tests replace the previous ones as a whole, so these files are gone"},
+    [GONE] = {"these hidden tests are gone; if you have renamed them, check that they are still "
+              "hidden"},
+    [UNKNOWN] = {"these files hide tests as they run, so only the check of the new tests shows "
+                 "which are visible"}};
 
 /* A test function, or one of its cases. An empty name stands for all unlisted tests of the
  * module. */
@@ -35,6 +39,10 @@ struct test {
     const char *module; /* as in `doc_grading.modules` */
     const char *name;
     const char *parameters; /* "[1]", or "" */
+    /* In the lists of a side: */
+    const char *other_module;   /* its module on the other side; NULL if that lacks it */
+    const struct test *partner; /* the same function on the other side; or NULL */
+    unsigned hiding;            /* equal for tests that each audience sees alike */
 };
 
 /* The previous tests, or the new ones. */
@@ -53,6 +61,11 @@ struct comparison {
 
 /* ---- the tests of each side ------------------------------------------------------------------ */
 
+static struct test make_test(const char *module, const char *name)
+{
+    return (struct test){.module = module, .name = name, .parameters = ""};
+}
+
 /* Returns the test's node id, owned. */
 static char *format_id(struct test test)
 {
@@ -60,16 +73,16 @@ static char *format_id(struct test test)
 }
 
 /* Returns borrowed, or NULL. A module and its hidden part count as one module. */
-static const struct test *find_test(const struct side *self, const char *module, const char *name)
+static struct test *find_test(const struct side *self, const char *module, const char *name)
 {
-    owned_mem char *id = format_id((struct test){module, name, ""});
+    owned_mem char *id = format_id(make_test(module, name));
     const json_t *place = json_object_get(self->indexes, visibility_plain_id(id));
     return place ? &self->tests[json_integer_value(place)] : NULL;
 }
 
 static void add_test(struct side *self, const char *module, const char *name)
 {
-    const struct test test = {module, name, ""};
+    const struct test test = make_test(module, name);
     owned_mem char *id = format_id(test);
     if (find_test(self, module, name))
         return;
@@ -78,8 +91,9 @@ static void add_test(struct side *self, const char *module, const char *name)
     array_append(self->tests, self->count, self->capacity, test);
 }
 
-static void side_init(struct side *self, const struct doc_grading *grading, struct doc_words listed)
+static void side_init(struct side *self, const struct doc_grading *grading)
 {
+    const struct doc_words listed = {grading->listed, grading->listed_count};
     *self = (struct side){.grading = grading, .indexes = json_object()};
     for (size_t i = 0; i < listed.count; i++) {
         const char *end = strstr(listed.items[i], "::");
@@ -118,22 +132,28 @@ static void add_results(struct comparison *self, const struct summary *check)
         for (size_t f = 0; summary_has_given_result(module) && f < module->rec->function_count;
              f++) {
             const struct doc_function *function = &module->rec->functions[f];
-            const struct test test = {module->path, function->name ? function->name : "", ""};
+            const struct test test = make_test(module->path, function->name ? function->name : "");
             add_test(&self->before, test.module, test.name);
             if (function->credit.visibility != VISIBILITY_ALL &&
                 get_visibility(&self->before, AUDIENCE_STUDENT, test) == VISIBILITY_ALL)
-                note_change(self, UNKNOWN, (struct test){module->path, "", ""});
+                note_change(self, UNKNOWN, make_test(module->path, ""));
         }
     }
 }
 
-static void add_unlisted_modules(struct side *self)
+/* `check` has the side's results, or is NULL. They may show that a module has no tests. */
+static void add_unlisted_modules(struct side *self, const struct summary *check)
 {
-    owned_mem bool *has_tests = mem_new_array(self->grading->module_count + 1, sizeof *has_tests);
+    owned_mem bool *is_known = mem_new_array(self->grading->module_count + 1, sizeof *is_known);
+    for (size_t m = 0; check && m < check->control_module_count; m++) {
+        const struct summary_module *module = &check->modules[check->module_count + m];
+        if (summary_has_given_result(module) && module->rec->outcome == OUTCOME_NO_TESTS)
+            is_known[doc_given_index(self->grading, module->path)] = true;
+    }
     for (size_t i = 0; i < self->count; i++)
-        has_tests[doc_given_index(self->grading, self->tests[i].module)] = true;
+        is_known[doc_given_index(self->grading, self->tests[i].module)] = true;
     for (size_t m = 0; m < self->grading->module_count; m++)
-        if (!has_tests[m])
+        if (!is_known[m])
             add_test(self, self->grading->modules[m], "");
 }
 
@@ -162,18 +182,64 @@ static const char *strip_classes(const char *name)
     return colon ? colon + 1 : name;
 }
 
+/* Pairs the tests of `self` that are still in their module. */
+static void locate_tests(struct side *self, const struct side *other)
+{
+    for (struct test *test = self->tests; test < self->tests + self->count; test++) {
+        test->other_module = find_module(other, self, test->module);
+        test->partner =
+            test->other_module ? find_test(other, test->other_module, test->name) : NULL;
+        if (!test->partner)
+            test->hiding = get_visibility(self, AUDIENCE_STUDENT, *test) << 8 |
+                           get_visibility(self, AUDIENCE_PUBLISHED, *test);
+    }
+}
+
 static void list_arrived(struct comparison *self)
 {
     for (size_t i = 0; i < self->now.count; i++) {
-        const struct test *test = &self->now.tests[i];
-        const char *module = find_module(&self->before, &self->now, test->module);
-        const char *name = strip_classes(test->name);
-        if (module && find_test(&self->before, module, test->name))
+        const char *name = strip_classes(self->now.tests[i].name);
+        if (self->now.tests[i].partner)
             continue;
         if (!json_object_get(self->arrived, name))
             json_object_set_new(self->arrived, name, json_array());
         json_array_append_new(json_object_get(self->arrived, name), json_integer((json_int_t)i));
     }
+}
+
+static struct test *get_arrived(const struct comparison *self, const char *name, size_t at)
+{
+    const json_t *index = json_array_get(json_object_get(self->arrived, strip_classes(name)), at);
+    return index ? &self->now.tests[json_integer_value(index)] : NULL;
+}
+
+/* Pairs the tests that have left their module with arrived ones, one to one, because many modules
+ * may have a function of one name. Tests of equal visibility choose first, and among them the
+ * tests of lost modules, so that the pairs show as few slips as possible. */
+static void pair_moved(struct comparison *self)
+{
+    struct side *before = &self->before;
+    for (unsigned round = 0; round < 4; round++) {
+        bool needs_equal = round < 2, needs_lost = round % 2 == 0;
+        for (struct test *test = before->tests; test < before->tests + before->count; test++) {
+            struct test *other = NULL;
+            if (needs_lost && test->other_module)
+                continue;
+            for (size_t i = 0; !test->partner && (other = get_arrived(self, test->name, i)); i++)
+                if (!other->partner && (!needs_equal || other->hiding == test->hiding)) {
+                    test->partner = other;
+                    other->partner = test;
+                }
+        }
+    }
+}
+
+/* Returns the module in which a test that the survey cannot see is taken to be: its own, or else a
+ * new one without listed functions. Returns NULL if there is neither. */
+static const char *guess_module(const struct comparison *self, const struct test *test)
+{
+    const struct test *unlisted = get_arrived(self, "", 0);
+    return test->other_module ? test->other_module : unlisted ? unlisted->module : NULL;
 }
 
 static void compare_visibility(struct comparison *self, struct test before, struct test now)
@@ -187,23 +253,14 @@ static void compare_visibility(struct comparison *self, struct test before, stru
         note_change(self, PUBLISHED, now);
 }
 
-/* Looks for a hidden test in its place, else among the arrived tests. A test that the previous
- * survey did not see either is taken to be still in its module. */
 static void follow_test(struct comparison *self, struct test test, bool is_listed)
 {
-    const char *module = find_module(&self->now, &self->before, test.module);
-    const struct test *same = module ? find_test(&self->now, module, test.name) : NULL;
-    const json_t *moved = json_object_get(self->arrived, strip_classes(test.name));
-    assert(!moved || self->now.tests);
-    if (same)
-        compare_visibility(self, test, *same);
-    else if (moved)
-        for (size_t i = 0; i < json_array_size(moved); i++)
-            compare_visibility(self, test,
-                               self->now.tests[json_integer_value(json_array_get(moved, i))]);
-    else if (module && !is_listed)
-        compare_visibility(self, test, (struct test){module, test.name, ""});
-    else
+    const char *module = is_listed ? NULL : guess_module(self, &test);
+    if (test.partner)
+        compare_visibility(self, test, *test.partner);
+    else if (module)
+        compare_visibility(self, test, make_test(module, test.name));
+    else if (!json_object_get(self->names[LOST], visibility_plain_id(test.module)))
         note_change(self, GONE, test);
 }
 
@@ -221,82 +278,96 @@ static void follow_cases(struct comparison *self, struct test test, bool is_list
     }
 }
 
-static void put_notes(const char *opening, json_t *names, struct opt_list *notes)
+static void put_change(const struct comparison *self, enum change change, struct opt_list *out)
 {
-    owned_buf text = BUF_INIT;
-    size_t left = json_object_size(names), end = notes->count + NOTES_MAX;
-    for (void *at = json_object_iter(names); at && notes->count < end;) {
-        buf_printf(&text, "%s%s %s", text.len ? "" : opening, text.len ? "," : ":",
-                   json_object_iter_key(at));
-        at = json_object_iter_next(names, at);
-        left--;
-        if (!at || text.len > NOTE_BYTES) {
-            if (left > 0 && notes->count + 1 == end)
-                buf_printf(&text, " and %zu more", left);
-            opt_list_add(notes, buf_str(&text));
-            buf_clear(&text);
-        }
-    }
+    owned_buf list = BUF_INIT;
+    const char *remedy = texts[change].remedy;
+    size_t left = json_object_size(self->names[change]);
+    for (void *at = json_object_iter(self->names[change]);
+         at && list.len < (remedy ? SLIP_LIST_BYTES : WARNING_LIST_BYTES);
+         at = json_object_iter_next(self->names[change], at), left--)
+        buf_printf(&list, "%s%.200s", list.len ? ", " : "", json_object_iter_key(at));
+    if (left > 0)
+        buf_printf(&list, " and %zu more", left);
+    owned_mem char *text =
+        mem_printf("%s: %s%s", texts[change].opening, buf_str(&list), remedy ? remedy : "");
+    if (list.len > 0)
+        opt_list_add(out, text);
 }
 
-/* The modules of other graders' formats are no files of the stored tests. */
-static void list_lost(struct comparison *self, const json_t *gone)
+/* A module that is gone is lost if a listed function of it is nowhere else. Generated functions
+ * cannot be looked for, so a module without listed ones is lost only if there is no trace of it. */
+static void list_lost(struct comparison *self)
 {
-    const struct doc_grading *before = self->before.grading;
-    for (size_t m = 0; m < before->module_count; m++)
-        if (!find_module(&self->now, &self->before, before->modules[m]))
-            note_change(self, LOST, (struct test){before->modules[m], "", ""});
+    const struct side *before = &self->before;
+    owned_json *traced = json_object(); /* a set of modules */
+    for (size_t i = 0; i < before->count; i++) {
+        const struct test *test = &before->tests[i];
+        bool is_listed = i < before->listed_count;
+        /* Stored tests may have neither a list nor results. */
+        bool may_be_any = !*test->name && before->listed_count == 0;
+        if (is_listed && !test->other_module && !test->partner)
+            note_change(self, LOST, make_test(test->module, ""));
+        if (is_listed || test->partner || guess_module(self, test) ||
+            (may_be_any && json_object_size(self->arrived) > 0))
+            json_object_set_new(traced, test->module, json_true());
+    }
+    for (size_t i = before->listed_count; i < before->count; i++)
+        if (!json_object_get(traced, before->tests[i].module))
+            note_change(self, LOST, make_test(before->tests[i].module, ""));
+}
+
+/* Leaves out the modules that are lost or renamed. One that has moved may miss its neighbours. */
+static void list_gone_files(struct comparison *self, const json_t *gone)
+{
     for (size_t i = 0; i < json_array_size(gone); i++) {
         const char *path = json_string_value(json_array_get(gone, i));
-        if (path)
-            note_change(self, LOST, (struct test){path, "", ""});
+        if (path && (!doc_is_given(self->before.grading, path) ||
+                     find_module(&self->now, &self->before, path)))
+            note_change(self, FILES, make_test(path, ""));
     }
 }
 
-/* An instructor who has sent one module instead of all may correct that module again, so Python
- * files stay lost until they come back. Only the previous remarks still have their names. */
-static void list_lost_before(struct comparison *self, const struct doc_req *previous,
-                             struct doc_words files)
+/* Whether the new tests have every line of the previous [hidden]. */
+static bool keeps_hiding_lines(const struct doc_grading *before, const struct doc_grading *now)
 {
-    for (size_t r = 0; r < previous->remark_count; r++) {
-        const char *why = previous->remarks[r].why;
-        owned_mem char *names =
-            str_starts_with(why, openings[LOST]) ? mem_strdup(why + strlen(openings[LOST])) : NULL;
-        for (char *rest = names; rest;) {
-            const char *path = strsep(&rest, ",");
-            path += strspn(path, ": ");
-            bool is_back = find_module(&self->now, &self->before, path) != NULL;
-            for (size_t f = 0; f < files.count; f++)
-                is_back |= strcmp(files.items[f], path) == 0;
-            if (!is_back && str_ends_with(path, ".py"))
-                note_change(self, LOST, (struct test){path, "", ""});
-        }
-    }
+    owned_json *lines = json_object();
+    for (size_t i = 0; i < now->hidden_count; i++)
+        json_object_set_new(lines, now->hidden[i].what, json_true());
+    for (size_t i = 0; i < before->hidden_count; i++)
+        if (!before->hidden[i].is_of_format && !json_object_get(lines, before->hidden[i].what))
+            return false;
+    return true;
 }
 
-void comparison_list(const struct doc *previous, const struct doc_grading *now,
-                     struct doc_words listed, struct doc_words files, const json_t *gone,
-                     struct opt_list *notes)
+void comparison_list(const struct doc *previous, const struct doc_grading *now, const json_t *gone,
+                     struct opt_list *slips, struct opt_list *warnings)
 {
     assert(previous->req && previous->req->grading);
+    const struct doc_grading *stated = previous->req->grading;
     struct comparison self = {.arrived = json_object()};
-    owned_summary check; /* its grading also hides the files of mistyped lines */
+    owned_summary check;
     summary_init(&check, previous, NULL);
     for (size_t i = 0; i < CHANGES; i++)
         self.names[i] = json_object();
-    side_init(&self.before, check.grading,
-              (struct doc_words){check.grading->listed, check.grading->listed_count});
-    side_init(&self.now, now, listed);
+    /* The summary's grading also hides the files of mistyped lines. A line that stays will hide
+     * its file again. */
+    side_init(&self.before, keeps_hiding_lines(stated, now) ? stated : check.grading);
+    side_init(&self.now, now);
     add_results(&self, &check);
-    add_unlisted_modules(&self.before);
-    list_lost(&self, gone);
-    list_lost_before(&self, previous->req, files);
+    add_unlisted_modules(&self.before, &check);
+    add_unlisted_modules(&self.now, NULL);
+    locate_tests(&self.before, &self.now);
+    locate_tests(&self.now, &self.before);
     list_arrived(&self);
+    pair_moved(&self);
+    list_lost(&self);
+    list_gone_files(&self, gone);
     for (size_t i = 0; i < self.before.count; i++)
         follow_cases(&self, self.before.tests[i], i < self.before.listed_count);
-    for (size_t i = 0; i < CHANGES; i++) {
-        put_notes(openings[i], self.names[i], notes);
-        json_decref(self.names[i]);
+    for (enum change change = 0; change < CHANGES; change++) {
+        put_change(&self, change, texts[change].remedy ? slips : warnings);
+        json_decref(self.names[change]);
     }
     json_decref(self.arrived);
     side_fini(&self.before);
@@ -314,11 +385,6 @@ void comparison_list_options(const struct doc_req *previous, const struct doc_gr
                              const struct doc_options *options, struct opt_list *notes)
 {
     const struct doc_grading *before = previous->grading;
-    owned_mem char *limit =
-        mem_printf("the time limit of %g s for each test", before->test_timeout_ms / 1e3);
-    if (before->is_timeout_chosen && !now->is_timeout_chosen &&
-        now->test_timeout_ms != before->test_timeout_ms)
-        note_option(notes, limit, "--test-timeout");
     if (before->trusts_tests && !now->trusts_tests)
         note_option(notes, "your trust in the tests", "--trust-tests");
     if ((before->counts_own || before->keeps_own) && !now->counts_own && !now->keeps_own)

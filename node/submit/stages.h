@@ -40,9 +40,10 @@ extern const struct submit_stage submit_stage_survey;
 extern const struct submit_stage submit_stage_derive_solution;
 extern const struct submit_stage submit_stage_conceal;
 
-/* stages_check.c: validate the settings, and add the empty project and the solution as control
- * runs. */
+/* stages_check.c: validate the settings, refuse `grading.slips` unless the request is forced, and
+ * add the empty project and the solution as control runs. */
 extern const struct submit_stage submit_stage_check;
+extern const struct submit_stage submit_stage_refuse_slips;
 extern const struct submit_stage submit_stage_add_controls;
 
 /* stages_rerun.c: take files and results from an earlier evaluation. */
@@ -68,7 +69,8 @@ extern const struct submit_stage submit_stage_fetch_previous;
 extern const struct submit_stage submit_stage_inherit;
 extern const struct submit_stage submit_stage_compare_previous;
 
-/* Says that the uploaded tests replace those of `previous`, the evaluation `base_id`. */
+/* Says that the uploaded tests replace those of `previous`, the evaluation `base_id`, and notes
+ * its time limit and whether it has a solution in `options.earlier`. */
 void submit_replace_tests(struct submit *self, const struct doc *previous);
 
 /* Whether the uploaded tests lack a section [hidden], and so inherit the previous settings. */

@@ -67,7 +67,7 @@ static int check_settings(struct submit *self, const struct submit_facts *facts,
     grading->doc.loads_own_plugins &= has_modules;
     grading->doc.is_timeout_chosen &= has_modules;
     grading->doc.listed = doc_words_of(&grading->listed).items;
-    grading->doc.listed_count = grading->doc.hidden_count > 0 ? grading->listed.count : 0;
+    grading->doc.listed_count = grading->listed.count;
     if (has_modules && !input->assignment) {
         grading->doc.uses = doc_words_of(&grading->uses).items;
         grading->doc.use_count = grading->uses.count;
@@ -94,6 +94,25 @@ static int check_settings(struct submit *self, const struct submit_facts *facts,
 }
 
 const struct submit_stage submit_stage_check = {.begin = check_settings};
+
+/* Names all kinds of slips at once, because forcing the request overrides them all. A preview of an
+ * upload changes nothing, and shows them as notes. */
+static int refuse_slips(struct submit *self, const struct submit_facts *facts,
+                        struct submit_effect *out, struct err *err)
+{
+    const struct opt_list *slips = &self->grading.slips;
+    owned_buf text = BUF_INIT;
+    (void)facts;
+    (void)out;
+    for (size_t i = 0; i < slips->count; i++)
+        if (self->input.is_forced || self->input.kind == SUBMIT_PREVIEW)
+            submit_grading_note(&self->grading, slips->items[i]);
+        else
+            buf_printf(&text, "%s%s", i > 0 ? ". Also, " : "", slips->items[i]);
+    return text.len > 0 ? err_refuse(err, ERR_CONFLICT, "slip", "%s", buf_str(&text)) : 0;
+}
+
+const struct submit_stage submit_stage_refuse_slips = {.begin = refuse_slips};
 
 /* ---- controls -------------------------------------------------------------------------------- */
 
@@ -155,7 +174,7 @@ static int add_controls(struct submit *self, const struct submit_event *event,
         free(controls->projects[i].name);
         controls->projects[i].name = mem_strdup(control_names[i]);
     }
-    if (controls->project_count < DOC_CONTROLS && self->input.options.earlier.has_solution)
+    if (!controls->projects[DOC_CONTROL_SOLUTION].path && self->input.options.earlier.has_solution)
         submit_grading_note(&self->grading, "they are checked on the earlier solution");
     return 0;
 }

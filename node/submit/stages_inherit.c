@@ -21,9 +21,16 @@ bool submit_needs_previous(const struct submit *self)
 
 void submit_replace_tests(struct submit *self, const struct doc *previous)
 {
+    const struct doc_grading *grading = previous->req->grading;
+    struct submit_earlier *earlier = &self->input.options.earlier;
+    earlier->is_set = true;
+    earlier->has_solution = grading->control_count > DOC_CONTROL_SOLUTION;
+    earlier->is_timeout_chosen = grading->is_timeout_chosen;
+    earlier->may_be_of_format = !grading->is_timeout_chosen && doc_has_format(grading);
+    earlier->test_timeout_ms = grading->test_timeout_ms;
     self->base = previous->req->overlay;
     self->previous = (struct previous_spec){
-        .inherits = previous->req->grading->settings_path && submit_needs_previous(self),
+        .inherits = grading->settings_path && submit_needs_previous(self),
         .may_move = self->input.may_move_tests || comparison_advises_move(previous)};
 }
 
@@ -105,19 +112,20 @@ static int compare_with_previous(struct submit *self, const struct submit_event 
 {
     struct submit_grading *now = &self->grading;
     const struct given *given = get_uploaded_tests(self);
-    const struct doc_words files = {(const char *const *)given->files, given->file_count};
-    const json_t *gone = given->gone;
-    bool has_previous = event->doc && event->doc->req && doc_has_given_tests(event->doc->req);
-    __attribute__((cleanup(opt_list_fini))) struct opt_list notes = {0};
+    __attribute__((cleanup(opt_list_fini))) struct opt_list warnings = {0};
     (void)facts;
     (void)err;
-    if (!has_previous || !gone)
-        submit_grading_warn(now, "this node cannot get the previous tests, so it cannot name all "
-                                 "files that are gone and all tests that become visible");
-    if (has_previous)
-        comparison_list(event->doc, &now->doc, doc_words_of(&now->listed), files, gone, &notes);
-    for (size_t i = 0; i < notes.count; i++)
-        submit_grading_warn(now, notes.items[i]);
+    if (!event->doc || !event->doc->req || !doc_has_given_tests(event->doc->req)) {
+        opt_list_add(&now->slips, "this node cannot get the previous tests, so it cannot tell what "
+                                  "the new ones lose or reveal; try again");
+        return 0;
+    }
+    if (!given->gone)
+        submit_grading_warn(now, "this node cannot get the files of the previous tests, so it "
+                                 "cannot name all that are gone");
+    comparison_list(event->doc, &now->doc, given->gone, &now->slips, &warnings);
+    for (size_t i = 0; i < warnings.count; i++)
+        submit_grading_warn(now, warnings.items[i]);
     return 0;
 }
 

@@ -50,6 +50,7 @@ static void put_question(const struct submit *self, const struct given *given, s
         json_out_value(json, given->gone);
     }
     json_out_key_str(json, "settings_path", given->settings ? given->settings_path : "");
+    json_out_key_bool(json, "inherits_settings", given->inherited_line == 1);
     json_out_key_array(json, "rows");
     if (given->settings)
         ini_read_all(given->settings, put_row, json); /* submit_stage_check refuses its mistakes */

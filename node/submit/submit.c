@@ -8,14 +8,16 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#define STAGES_MAX 24
+#define STAGES_MAX 32
 
 #define BEGIN &submit_stage_admit, &submit_stage_look_up_key
 #define UNPACK                                                                                     \
     &submit_stage_unpack_tests, &submit_stage_unpack_projects, &submit_stage_unpack_solution
-#define CHECK                                                                                      \
-    &submit_stage_survey, &submit_stage_check, &submit_stage_derive_solution,                      \
-        &submit_stage_add_controls, &submit_stage_conceal
+#define READ_TESTS &submit_stage_survey, &submit_stage_check
+#define TAKE_TESTS                                                                                 \
+    &submit_stage_refuse_slips, &submit_stage_derive_solution, &submit_stage_add_controls,         \
+        &submit_stage_conceal
+#define CHECK READ_TESTS, TAKE_TESTS
 #define MERGE                                                                                      \
     &submit_stage_find_earlier, &submit_stage_merge_earlier, &submit_stage_fetch_kept,             \
         &submit_stage_list_series, &submit_stage_read_series, &submit_stage_store,                 \
@@ -44,8 +46,9 @@ static const struct submit_stage *const rerun_with_tests[STAGES_MAX] = {
     &submit_stage_read_marking,
     &submit_stage_fetch_previous,
     &submit_stage_inherit,
-    CHECK,
+    READ_TESTS,
     &submit_stage_compare_previous,
+    TAKE_TESTS,
     MERGE};
 
 static const struct submit_stage *const *choose_stages(const struct submit_input *input)

@@ -331,6 +331,8 @@ static int take_survey(struct submit_grading *self, const json_t *survey, struct
         opt_list_add(&self->uses, text);
     for (size_t i = 0; (text = text_at(survey, "warnings", i)); i++)
         add_note(self, SUBMIT_TESTS_PATH, mem_strdup(text));
+    for (size_t i = 0; (text = text_at(survey, "slips", i)); i++)
+        opt_list_add(&self->slips, text);
     take_runs(self, survey);
     int rc = add_placement(self, "submission", json_in_str(survey, "submission", NULL), err);
     for (size_t i = 0; !rc && (text = text_at(survey, "starters", i)); i++)
@@ -431,7 +433,7 @@ void submit_grading_gather(struct setting_sources *out, const struct given *give
         setting_offer(out, SETTING_TEST_TIMEOUT, FROM_DEFAULT, "none");
         return;
     }
-    if (earlier->is_set) {
+    if (earlier->is_class) {
         setting_offer_number(out, SETTING_OWN_TESTS, FROM_EARLIER, earlier->own_tests);
         setting_offer_number(out, SETTING_SCALE, FROM_EARLIER, earlier->scale);
     }
@@ -466,7 +468,7 @@ static void note_kept_timeout(struct submit_grading *self)
     uint32_t ms = self->doc.test_timeout_ms;
     owned_mem char *limit = ms > 0 ? mem_printf("%g s", ms / 1e3) : mem_strdup("none");
     add_note(self, SUBMIT_TESTS_PATH,
-             mem_printf("test_timeout stays %s, as you set it for the earlier evaluation; "
+             mem_printf("test_timeout stays %s, as you set it for the earlier tests; "
                         "testmesh.ini can set another",
                         limit));
 }
@@ -502,13 +504,14 @@ static void note_changes(struct submit_grading *self)
     const struct {
         const char *key;
         bool differs;
-    } rows[] = {{"scale", doc_scale(&self->doc) != earlier->scale},
+    } rows[] = {{"scale", earlier->is_class && doc_scale(&self->doc) != earlier->scale},
                 {"test_timeout", self->doc.test_timeout_ms != earlier->test_timeout_ms},
-                {"own_tests", doc_own_tests_setting(&self->doc) != earlier->own_tests}};
+                {"own_tests",
+                 earlier->is_class && doc_own_tests_setting(&self->doc) != earlier->own_tests}};
     for (size_t i = 0; earlier->is_set && i < countof(rows); i++)
         if (rows[i].differs)
             add_note(self, SUBMIT_TESTS_PATH,
-                     mem_printf("%s differs from that of the earlier evaluation", rows[i].key));
+                     mem_printf("%s differs from that of the earlier tests", rows[i].key));
 }
 
 int submit_grading_read(struct submit_grading *self, const struct given *given,
@@ -574,6 +577,7 @@ void submit_grading_fini(struct submit_grading *self)
     opt_list_fini(&self->formats);
     opt_list_fini(&self->listed);
     opt_list_fini(&self->uses);
+    opt_list_fini(&self->slips);
     buf_fini(&self->placement);
     for (size_t i = 0; i < self->doc.point_count; i++)
         free((char *)(uintptr_t)self->points[i].what);

@@ -28,6 +28,7 @@ struct submit_grading {
     struct opt_list formats;
     struct opt_list listed; /* the test functions that the survey found */
     struct opt_list uses;   /* as in struct doc_grading */
+    struct opt_list slips;  /* a sentence for each kind of likely mistake in the tests */
     struct submit_earlier earlier;
     struct buf placement;
     struct doc_points *points;

@@ -16,6 +16,7 @@
  */
 struct submit_earlier {
     bool is_set;
+    bool is_class; /* `own_tests` and `scale` stay too; they are not set for an assignment */
     bool has_solution;
     enum setting_own_tests own_tests;
     bool is_timeout_chosen; /* the instructor set `test_timeout_ms` */

@@ -109,17 +109,20 @@ class Found(NamedTuple):
 
 class Tree:
     """The folder that a survey reads, with the instructor's settings. `options` has the section [testmesh] of
-    testmesh.ini, and `hidden` the visibility for each row of [hidden]."""
+    testmesh.ini, `hidden` the visibility for each row of [hidden], and `points` the line number of each row of
+    [points]."""
 
     def __init__(self, root: str, modules: Sequence[str] = (), rows: Sequence[Sequence[Any]] = (),
                  settings_path: str = "", test_timeout: float | None = None, has_solution: bool = False,
-                 gone: Sequence[str] = ()) -> None:
+                 gone: Sequence[str] = (), inherits_settings: bool = False) -> None:
         """`rows` are the entries of testmesh.ini, each starting with section, key, value and line number."""
         self.root = root
         self.has_solution = has_solution  # the instructor has sent or named a model solution
         self.modules = list(modules)  # the paths of the files that are named like pytest modules
         self.gone = gone  # the files of the previous tests, after their formats' changes, that this folder lacks
         self.settings_path = settings_path
+        self.inherits_settings = inherits_settings  # testmesh.ini is that of the previous tests
+        self.points: dict[str, int] = {key: line for section, key, _, line, *_ in rows if section == "points"}
         self.test_timeout = test_timeout  # seconds, if the instructor set it; 0: no limit
         own = [(key.lower(), value, line) for section, key, value, line, *_ in rows if section == "testmesh"]
         self.options: dict[str, str] = {key: value for key, value, _ in own}

@@ -31,6 +31,7 @@ from . import AFTER_PUBLISHED, HIDDEN, NO_MESSAGES, PACKAGE, TWIN, VAULT, VISIBL
 from . import hidden_tests
 from ._python import Suite
 from ._signs import list_used_files, warn_of_decorators
+from ._slips import list_slips
 
 POINTS_MAX = 1000  # the most points of one test or module; DOC_POINTS_MAX in C
 FUNCTIONS_MAX = 4096  # of one module; DOC_FUNCTIONS_MAX in C
@@ -303,7 +304,10 @@ def survey(root: str, question: Mapping[str, Any], out: int) -> dict[str, Any]:
             not_starters = {path for each in found.values() for path in each.not_starters}
             report["uses"] = [each for each in list_used_files(suite, modules, not_starters)
                               if len(ascii(each)) <= LISTED_BYTES][:LISTED_MAX]
-            if is_plain and not any(row[0] == "points" for row in question.get("rows", ())):
+            special = {path for path, parts in name_modules(found).items()
+                       if not all(part.is_ordinary for part in parts.values())}
+            report["slips"] = list_slips(suite, modules, special)
+            if is_plain and not tree.points:
                 warnings += warn_of_decorators(suite, modules)
     except Exception as error:
         return report_error(tree, error)

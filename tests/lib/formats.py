@@ -106,13 +106,14 @@ class Surveyed:
 
 
 def survey(tmp_path: pathlib.Path, tests: Files, options: Mapping[str, str] = {}, hidden: Mapping[str, str] = {},
-           test_timeout: float | None = None) -> Surveyed:
-    """`options` and `hidden` stand for those sections of testmesh.ini."""
+           test_timeout: float | None = None, points: Mapping[str, str] = {}) -> Surveyed:
+    """`options`, `hidden` and `points` stand for those sections of testmesh.ini."""
     folder = pathlib.Path(tempfile.mkdtemp(dir=tmp_path))
     root = write(folder / "tests", tests)
     paths = load().Tree(str(root)).paths
     modules = [path for path in paths if any(map(pathlib.PurePath(path).match, ("test_*.py", "*_test.py", "tests.py")))]
-    rows = [(section, *row) for section, keys in (("testmesh", options), ("hidden", hidden)) for row in keys.items()]
+    sections = {"testmesh": options, "hidden": hidden, "points": points}
+    rows = [(section, *row) for section, keys in sections.items() for row in keys.items()]
     question = {"modules": modules, "rows": [(*row, line) for line, row in enumerate(rows, 1)],
                 "settings_path": "testmesh.ini", "test_timeout": test_timeout}
     out = os.open(folder, os.O_RDONLY)

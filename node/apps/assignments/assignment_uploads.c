@@ -52,10 +52,14 @@ static int read_changes(struct assignment_request *self, struct settings setting
 
 /* ---- tests ----------------------------------------------------------------------------------- */
 
-static bool takes_documents(const struct submit *submit)
+/* An inherited solution has no `path`, and only the assignment knows what it holds. */
+static bool takes_documents(const struct submit *submit, const struct ledger *ledger)
 {
-    return submit->controls.project_count > DOC_CONTROL_SOLUTION &&
-           submit->controls.projects[DOC_CONTROL_SOLUTION].has_only_documents;
+    if (submit->controls.project_count <= DOC_CONTROL_SOLUTION)
+        return false;
+    const struct intake_project *solution = &submit->controls.projects[DOC_CONTROL_SOLUTION];
+    return solution->path ? solution->has_only_documents
+                          : ledger && ledger->assignment->tests.takes_documents;
 }
 
 static void show_created(struct assignment_request *self)
@@ -93,7 +97,8 @@ static void store_tests(struct assignment_request *self, const struct submit *su
         if (message_identify(req->remarks[i].code, NULL) == MESSAGE_TESTS_CHANGED)
             json_array_append_new(self->edits.warnings, json_string(req->remarks[i].why));
     }
-    edits_set_tests(&self->edits, doc, submit->outcome.id, req->grading, takes_documents(submit));
+    edits_set_tests(&self->edits, doc, submit->outcome.id, req->grading,
+                    takes_documents(submit, ledger));
     if (!self->is_dry_run)
         log_info("assignment_tests", "id=%" PRIu64 " tests=%" PRIu64 " user=%s", self->id,
                  submit->outcome.id, self->pending.request.viewer.name);

@@ -1,6 +1,6 @@
 /* The submission stages for tests that replace those of an assignment. They find the "check", the
- * evaluation that holds the previous tests, and take over its versions of packages. The rest is in
- * node/submit/stages_inherit.c. */
+ * evaluation that holds the previous tests, and take over its solution and its versions of
+ * packages. The rest is in node/submit/stages_inherit.c. */
 #include "node/apps/assignments/stages.h"
 
 #include "node/apps/assignments/derived_doc.h"
@@ -76,6 +76,54 @@ static int take_over(struct submit *self, const struct submit_event *event,
 
 static const struct submit_stage stage_take_over = {request_previous_doc, take_over};
 
+/* Fetches the previous solution, if the new tests come without one. As a project, it has no `path`,
+ * because its bundle is stored already. */
+static int request_solution(struct submit *self, const struct submit_facts *facts,
+                            struct submit_effect *out, struct err *err)
+{
+    const struct intake_result *solution = &self->unpacked[SUBMIT_SOLUTION];
+    if (!self->input.options.earlier.has_solution ||
+        doc_hash_is_set(&self->unpacked[SUBMIT_TESTS].projects->given->solution.bundle))
+        return 0;
+    if (solution->project_count == 0)
+        return request_previous_doc(self, facts, out, err);
+    if (solution->projects->path)
+        return 0;
+    self->bundles = mem_resize(self->bundles, 1, sizeof *self->bundles);
+    self->bundles[0] = (struct submit_bundle){.hash = solution->projects->bundle};
+    *out = (struct submit_effect){
+        .kind = SUBMIT_FETCH, .id = self->base_id, .bundles = self->bundles, .bundle_count = 1};
+    return 0;
+}
+
+static int keep_solution(struct submit *self, const struct submit_event *event,
+                         const struct submit_facts *facts, struct err *err)
+{
+    struct intake_result *solution = &self->unpacked[SUBMIT_SOLUTION];
+    (void)facts;
+    (void)err;
+    if (derived_doc_is_check(event->doc, self->input.assignment)) {
+        const struct doc_project *kept = &event->doc->req->projects[DOC_CONTROL_SOLUTION];
+        const struct intake_project project = {.bundle = kept->bundle,
+                                               .tree = kept->tree,
+                                               .source_bytes = kept->bytes,
+                                               .file_count = kept->files};
+        *solution = (struct intake_result){.projects = mem_dup(&project, sizeof project),
+                                           .project_count = 1};
+        return SUBMIT_STAGE_AGAIN;
+    }
+    if (solution->project_count > 0 && !event->err && !event->missing)
+        return 0;
+    intake_result_fini(solution);
+    *solution = (struct intake_result){0};
+    self->input.options.earlier.has_solution = false;
+    opt_list_add(&self->grading.slips, "this node cannot get the previous solution, so the new "
+                                       "tests have none; try again, or send the solution too");
+    return 0;
+}
+
+static const struct submit_stage stage_keep_solution = {request_solution, keep_solution};
+
 static int name_lost_options(struct submit *self, const struct submit_event *event,
                              const struct submit_facts *facts, struct err *err)
 {
@@ -93,7 +141,7 @@ static int name_lost_options(struct submit *self, const struct submit_event *eve
 static const struct submit_stage stage_name_lost_options = {request_previous_doc,
                                                             name_lost_options};
 
-/* The stages of SUBMIT_CHECK in node/submit/submit.c, with six more among them. */
+/* The stages of SUBMIT_CHECK in node/submit/submit.c, with seven more among them. */
 const struct submit_stage *const replace_tests_stages[] = {
     &submit_stage_admit,
     &submit_stage_look_up_key,
@@ -108,6 +156,8 @@ const struct submit_stage *const replace_tests_stages[] = {
     &stage_take_over,
     &submit_stage_compare_previous,
     &submit_stage_derive_solution,
+    &stage_keep_solution,
+    &submit_stage_refuse_slips,
     &submit_stage_add_controls,
     &stage_name_lost_options,
     &submit_stage_conceal,

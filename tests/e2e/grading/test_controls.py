@@ -116,10 +116,10 @@ def test_settings_that_name_nothing_are_refused(node: Node, settings: str, words
 
 
 def test_lines_that_name_no_function_warn_and_hide_their_file(node: Node) -> None:
-    settings = "[points]\ntest_ad = 3\ntest_mul = 1\n[hidden]\ntest_calc.py::test_mull = count\n"
+    settings = "[points]\ncalc = 3\ntest_mul = 1\n[hidden]\ntest_calc.py::test_mull = count\n"
     document = grade(node, CLASS, {"tests/test_calc.py": TESTS, "tests/testmesh.ini": settings})
     points, hidden = (row["why"] for row in document["warnings"])
-    assert "line 2: test_ad matches no test function" in points
+    assert "line 2: calc matches no test function" in points
     assert "line 5: test_calc.py::test_mull" in hidden and "whole file is hidden" in hidden
     for route in ("feedback.txt?project=half", "moodle.csv", "gradescope.json?project=half", "tests?for=students"):
         response = node.get(f"/evaluation/{document['id']}/{route}")

@@ -29,15 +29,14 @@ def test_files_that_are_gone_and_tests_that_show(desk: Desk) -> None:
     desk.type("run class --tests tests")
     desk.type("rerun ID --tests tests")
     assert desk.warnings("tests-changed") == []
-    for command in "rerun ID --tests fixed/test_plot.py", "rerun ID --changed sven", "show ID", "export ID":
+    assert "nowhere else: tests/test_more.py;" in desk.type("rerun ID --tests fixed/test_plot.py") and desk.exit_code
+    for command in "rerun ID --tests fixed/test_plot.py --force", "rerun ID --changed sven", "show ID", "export ID":
         assert "warning: the new tests replace" in desk.type(command)
-    assert [why.partition(": ")[2] for why in desk.warnings("tests-changed")] == [
-        "tests/test_more.py, tests/data/rims.txt"]
+    assert [why.partition(": ")[2] for why in desk.warnings("tests-changed")] == ["tests/data/rims.txt"]
     desk.write({"fixed/testmesh.ini": "[hidden]\n"})
-    desk.type("rerun ID --tests fixed")
-    assert desk.warnings("tests-changed") == [
-        "the new tests replace the previous ones as a whole, so these files are gone: tests/test_more.py",
-        "these hidden tests become visible to students: tests/test_plot.py::test_b"]
+    assert "visible to students: tests/test_plot.py::test_b;" in desk.type("rerun ID --tests fixed") and desk.exit_code
+    desk.type("rerun ID --tests fixed --force")
+    assert desk.exit_code in (0, 1) and desk.warnings("tests-changed") == []
 
 
 def test_a_pair_of_files_that_is_gone(desk: Desk) -> None:
@@ -47,8 +46,7 @@ def test_a_pair_of_files_that_is_gone(desk: Desk) -> None:
     desk.type("run mains --tests tests")
     desk.type("rerun ID --tests copy")
     assert desk.marks == [20, 10] and desk.warnings("tests-changed") == []
-    desk.type("rerun ID --tests less")
-    assert "2" in desk.warnings("tests-changed")[0]
+    assert "nowhere else: tests/2.in;" in desk.type("rerun ID --tests less")
 
 
 @pytest.mark.parametrize("first, second, place", [("tests", "fixed", "tests/"), ("fixed", "tests", ""),
@@ -143,7 +141,7 @@ def test_a_short_time_limit_outlasts_that_of_a_format(desk: Desk, setting: str, 
     for command in "rerun ID --tests new", "rerun ID --project nora", "rerun ID --tests newer":
         shown = desk.type(command)
         assert "test_timeout differs" not in shown and "the default is" not in shown
-    assert setting or "test_timeout stays 1 s, as you set it for the earlier evaluation" in shown
+    assert setting or "test_timeout stays 1 s, as you set it for the earlier tests" in shown
     assert "within 1 s (test_timeout)" in desk.output(f"tests {desk.id} --failed")
 
 
@@ -169,7 +167,7 @@ def test_the_limit_of_a_format_ends_with_the_format(desk: Desk) -> None:
     write_steps(desk, "old", "python3 plot.py", 0.01)
     desk.write({"fixed/test_slow.py": "import plot, time\ndef test_slow(): time.sleep(1)\n"})
     desk.type("run class --tests old")
-    assert "test_timeout differs" in desk.type("rerun ID --tests fixed") and desk.marks == [20, 13.33]
+    assert "test_timeout differs" in desk.type("rerun ID --tests fixed --force") and desk.marks == [20, 13.33]
 
 
 def test_a_changed_limit_of_a_format_applies(desk: Desk) -> None:
@@ -214,23 +212,25 @@ def school(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
 
 def test_an_assignment_says_what_its_new_tests_lose(school: Node, tmp_path: Path) -> None:
     desk = Desk(school, tmp_path, STAFF)
-    desk.write({"tests/test_plot.py": FIXED, "tests/test_more.py": FIXED, "roster.csv": "name\nnora\npiet\n"})
+    desk.write({"tests/test_plot.py": FIXED, "tests/more.txt": "", "roster.csv": "name\nnora\npiet\n"})
     desk.output("assignment new lost --tests tests --roster roster.csv")
     desk.output("assignment add lost class")
     for command in ("assignment tests lost fixed --dry-run", "assignment tests lost fixed", "assignment show lost",
                     "export lost"):
-        lines = {line for line in desk.output(command).splitlines() if line.endswith("gone: tests/test_more.py")}
+        lines = {line for line in desk.output(command).splitlines() if line.endswith("gone: tests/more.txt")}
         assert [line.split()[0] for line in lines] == ["warning:"], command
 
 
 def test_students_do_not_see_the_warning(school: Node) -> None:
-    course = Course.create(school, STAFF, {"test_plot.py": FIXED, "answers.txt": ""}, "Ana\n")
+    course = Course.create(school, STAFF, {"test_plot.py": FIXED, "answers.txt": "", "test_answers.py": FIXED},
+                           "Ana\n")
     tests = [("tests", "tests.zip", zips.of_files({"test_plot.py": FIXED}))]
-    assert "answers.txt" in course.ask("POST", course.path + "/tests", tests).json()["warnings"][0]
+    response = course.ask("POST", course.path + "/tests?force=1", tests).json()
+    assert "answers.txt" in response["warnings"][0] and "test_answers.py" in str(response["notes"])
     course.hand_in("Ana", {"plot.py": GOOD})
     course.wait_marked()
     page = course.get("/attempts", "Ana")
-    assert "answers.txt" not in str([page, course.get(f"/evaluation/{page['history'][-1]['evaluation']}", "Ana")])
+    assert "answers." not in str([page, course.get(f"/evaluation/{page['history'][-1]['evaluation']}", "Ana")])
 
 
 def test_a_mark_that_is_not_published_is_no_fault_of_the_mesh(school: Node, tmp_path: Path) -> None:
@@ -308,7 +308,7 @@ def test_any_sequence_ends_as_one_fresh_run(school: Node, tmp_path: Path, kind: 
         else:
             tests, folder = draw_tests(dice), f"{step}/{dice.choice(('tests', 'fixed', 'v2'))}"
             write_tests(folder)
-            desk.output(f"{correct} {folder}")
+            desk.output(f"{correct} {folder} --force")  # they may have fewer modules
     write_tests("last/tests")
     desk.output(f"run all --tests last/tests --name fresh-{name}")
     assert export(desk, name) == {**export(desk, f"fresh-{name}"), **adjusted}

@@ -129,7 +129,7 @@ def test_a_class_is_marked_again(chromium: Browser, node: Node, tmp_path: pathli
     page.get_by_text("what has changed").wait_for()
 
     latest = page.url.rpartition("/")[2]
-    write(tmp_path, {"test_other.py": calculators.TESTS})
+    write(tmp_path, {"test_other.py": "def test_other(): pass\n"})
     page.goto(f"http://{node.address}/run/{id}")
     assert page.get_by_text("Open the latest evaluation").get_attribute("href") == f"/run/{latest}"
     check_accessible(page)
@@ -137,7 +137,9 @@ def test_a_class_is_marked_again(chromium: Browser, node: Node, tmp_path: pathli
     page.get_by_text("Send the whole folder of tests").wait_for()
     choose(page, "Your tests", tmp_path / "test_other.py")
     press(page, "Mark the class")
-    page.locator(".warnings").get_by_text("are gone: test_calc.py").wait_for()
+    page.get_by_role("dialog").get_by_text("nowhere else: test_calc.py").wait_for()
+    press(page, "Go ahead")
+    page.wait_for_url(lambda url: "/run/" in url and url.rpartition("/")[2] not in (str(id), latest))
     assert node.evaluation(page.url.rpartition("/")[2])["rerun_of"] == latest
 
 
