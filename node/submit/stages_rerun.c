@@ -161,15 +161,10 @@ static int read_marking(struct submit *self, const struct submit_event *event,
     const struct doc_grading *grading = req->grading;
     input->seed = rules_seed(grading);
     input->options.trusts_tests |= grading->trusts_tests;
-    input->options.earlier = (struct submit_earlier){
-        .is_set = true,
-        .has_solution = grading->control_count > DOC_CONTROL_SOLUTION,
-        .own_tests = doc_own_tests_setting(grading),
-        .is_timeout_chosen = grading->is_timeout_chosen,
-        .may_be_of_format = !grading->is_timeout_chosen && doc_has_format(grading),
-        .test_timeout_ms = grading->test_timeout_ms,
-        .scale = doc_scale(grading),
-        .student_count = doc_student_count(req)};
+    input->options.earlier = (struct submit_earlier){.is_class = true,
+                                                     .own_tests = doc_own_tests_setting(grading),
+                                                     .scale = doc_scale(grading),
+                                                     .student_count = doc_student_count(req)};
     self->base_id = input->rerun_of;
     submit_replace_tests(self, event->doc);
     return 0;
