@@ -82,7 +82,7 @@ export function commands(edits) {
     button('Change the rules …', () => changeRules(edits, it)),
     sender(
       'Replace the tests',
-      'All permitted attempts are marked again. If you use a solution, send it again.',
+      'All permitted attempts are marked again. Your solution stays, unless you send another.',
       '/tests',
       async () => {
         const [parts, files] = testFields();

@@ -112,18 +112,15 @@ static int compare_with_previous(struct submit *self, const struct submit_event 
 {
     struct submit_grading *now = &self->grading;
     const struct given *given = get_uploaded_tests(self);
+    bool has_previous = event->doc && event->doc->req && doc_has_given_tests(event->doc->req);
     __attribute__((cleanup(opt_list_fini))) struct opt_list warnings = {0};
     (void)facts;
     (void)err;
-    if (!event->doc || !event->doc->req || !doc_has_given_tests(event->doc->req)) {
-        opt_list_add(&now->slips, "this node cannot get the previous tests, so it cannot tell what "
-                                  "the new ones lose or reveal; try again");
-        return 0;
-    }
-    if (!given->gone)
-        submit_grading_warn(now, "this node cannot get the files of the previous tests, so it "
-                                 "cannot name all that are gone");
-    comparison_list(event->doc, &now->doc, given->gone, &now->slips, &warnings);
+    if (!has_previous || !given->gone)
+        submit_grading_warn(now, "this node cannot get the previous tests, so it cannot name all "
+                                 "files that are gone and all tests that become visible");
+    if (has_previous)
+        comparison_list(event->doc, &now->doc, given->gone, &now->slips, &warnings);
     for (size_t i = 0; i < warnings.count; i++)
         submit_grading_warn(now, warnings.items[i]);
     return 0;

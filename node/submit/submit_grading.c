@@ -518,7 +518,9 @@ int submit_grading_read(struct submit_grading *self, const struct given *given,
                         const struct submit_options *options, struct err *err)
 {
     *self = (struct submit_grading){.earlier = options->earlier};
-    bool has_solution = options->has_solution || options->earlier.has_solution;
+    /* An inherited key `solution` stands for the earlier solution, if its files are not sent. */
+    bool has_solution = options->has_solution ||
+                        (options->earlier.has_solution && given && given->inherited_line == 1);
     self->solution_problem = given && !has_solution ? given->solution.problem : NULL;
     int rc = given ? take_given(self, given, err) : 0;
     if (rc)

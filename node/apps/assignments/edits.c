@@ -149,10 +149,6 @@ void edits_set_tests(struct edits *self, const struct doc *doc, uint64_t id,
     if (json_array_size(self->warnings) > 0)
         json_object_set(value, "warnings", self->warnings);
     change_json(self, doc, ASSIGNMENT_TESTS, value);
-    if (before.tests.has_solution && !has_solution)
-        edits_note(self, mem_strdup("The earlier tests had a solution, and these have none: a "
-                                    "function without points now weighs 1. To keep the solution, "
-                                    "send it again with --solution."));
     if (before.tests.scale && before.tests.scale != doc_scale(grading))
         edits_note(self, mem_printf("The scale changes from %u to %u.", before.tests.scale,
                                     doc_scale(grading)));

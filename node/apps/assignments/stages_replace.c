@@ -30,6 +30,7 @@ static int find_previous(struct submit *self, const struct submit_event *event,
     (void)facts;
     if (!self->base_id && event->doc && assignment_read(&assignment, event->doc)) {
         self->base_id = assignment.tests.id;
+        self->input.options.earlier.has_solution = assignment.tests.has_solution;
         return self->base_id ? SUBMIT_STAGE_AGAIN : submit_refuse_inheriting(self, err);
     }
     if (!derived_doc_is_check(event->doc, self->input.assignment))

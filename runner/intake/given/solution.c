@@ -181,9 +181,11 @@ static int split_bundle(struct splitter *self, int dir_fd, const char *name,
     self->writes_solution = true;
     if (write_part(self, from, dir_fd, SOLUTION_FILE, &solution, err))
         return err->code;
-    self->solution.bundle = solution.bundle;
-    self->solution.tree = solution.tree;
     self->solution.problem = find_problem(self);
+    if (!self->solution.problem) {
+        self->solution.bundle = solution.bundle;
+        self->solution.tree = solution.tree;
+    }
     owned_fd int fd = openat(dir_fd, REST_FILE, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0 || renameat(dir_fd, REST_FILE, dir_fd, name))
         return err_set(err, ERR_IO, "replace a bundle: %m");

@@ -46,7 +46,7 @@ TESTS = {
     "test_xyzzy_broken.py": "import calc\nraise RuntimeError('xyzzy')\ndef test_xyzzy_c(): pass\n",
     "test_mixed.py": "def test_shown(): pass\ndef test_xyzzy_b():\n    print('xyzzy')\n    assert 'xyzzy' == ''\n",
     "test_named.py": "import os\ndef test_named():\n    print('xyzzy')\n    assert 'xyzzy' == ''\n",
-    "testmesh.ini": "[points]\ntest_xyzzy_file.py::test_absent = 1\n"
+    "testmesh.ini": "[points]\ntest_xyzzy_file.py::test_shown = 1\n"
                     "[hidden]\ntest_xyzzy_file.py = count\ntest_xyzzy_broken.py = count\n"
                     "test_mixed.py::test_xyzzy_b = count\ntest_named.py = name\n",
 }

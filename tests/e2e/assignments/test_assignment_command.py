@@ -78,8 +78,8 @@ def test_from_the_roster_to_the_worksheet(desk: Desk) -> None:
     (desk.folder / "easier").mkdir()
     (desk.folder / "easier" / "testmesh.ini").write_text("[hidden]\n")
     (desk.folder / "easier" / "test_bank.py").write_text("def test_imports():\n    import bank\n")
-    done = desk.run("assignment", "tests", "week", "easier")
-    assert done.returncode == 0 and "with --solution" in " ".join((done.stdout + done.stderr).split()), done
+    done = desk.run("assignment", "tests", "week", "easier", "--force")
+    assert done.returncode == 0 and "the earlier solution" in " ".join((done.stdout + done.stderr).split()), done
     said = done.stdout
     changed = [name for name, mark in desk.marks("week").items() if mark != before[name]]
     assert f"{before['Rui Costa']:.2f} -> 100.00" in said and f"{len(changed)} of 4 marks changed" in said

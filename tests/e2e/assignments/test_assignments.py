@@ -394,7 +394,7 @@ def test_every_node_serves_it_and_another_goes_on_marking(tmp_path: Path) -> Non
             course.node.wait_until(lambda: course.ask("GET", course.path).status == 200, "the roster")
             course.hand_in(name, HALF if number % 2 else RIGHT, Idempotency_Key=name)
         only_open = [("tests", "test_open.py", TESTS["test_open.py"]), ("tests", "testmesh.ini", "[hidden]\n")]
-        changed = course.ask("POST", course.path + "/tests", only_open).json()["tests"]["evaluation"]
+        changed = course.ask("POST", course.path + "/tests?force=1", only_open).json()["tests"]["evaluation"]
         course.node = mesh[1]
         course.node.wait_until(lambda: course.read()["tests"]["evaluation"] == changed, "the new tests")
         mesh[0].kill()

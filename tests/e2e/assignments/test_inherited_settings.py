@@ -135,6 +135,7 @@ def test_a_solution_among_the_tests_is_inherited(school: Node) -> None:
     assert replace(course, OPEN) == [WHOLE, "tests: they are checked on the earlier solution"]
     assert replace(course, {**OPEN, **CALC}) == [WHOLE]
     assert course.read()["tests"]["solution"]
+    assert send(course, {**OPEN, **CALC, "testmesh.ini": "solution = calk.py"}).json()["code"] == "bad-settings"
 
 
 @pytest.mark.soak
@@ -142,7 +143,8 @@ def test_any_node_inherits_and_lost_settings_are_not_guessed(tmp_path: Path) -> 
     with mesh_with_tokens(tmp_path, 4, "--slots", "1") as mesh:
         mesh.start()
         ini = "solution = calc.py\n" + INI
-        course = Course.create(mesh.nodes[0], STAFF, {**TESTS, **CALC, "testmesh.ini": ini}, "Ana\n")
+        solution = {"calc.py": "from unittest.mock import ANY\ndef add(a, b): return ANY\n"}
+        course = Course.create(mesh.nodes[0], STAFF, {**TESTS, **solution, "testmesh.ini": ini}, "Ana\n")
         mesh.wait(lambda: all(ask(node, STAFF, "GET", course.path).status == 200 for node in mesh.nodes),
                   "the assignment on all nodes", 180)
         for number, node in enumerate(reversed(mesh.nodes)):

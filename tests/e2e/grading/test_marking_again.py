@@ -46,7 +46,7 @@ def test_a_pair_of_files_that_is_gone(desk: Desk) -> None:
     desk.type("run mains --tests tests")
     desk.type("rerun ID --tests copy")
     assert desk.marks == [20, 10] and desk.warnings("tests-changed") == []
-    assert "nowhere else: tests/2.in;" in desk.type("rerun ID --tests less")
+    assert "nowhere else: 2.in;" in desk.type("rerun ID --tests less")
 
 
 @pytest.mark.parametrize("first, second, place", [("tests", "fixed", "tests/"), ("fixed", "tests", ""),

@@ -79,7 +79,7 @@ def test_an_assignment_keeps_its_hidden_tests_solution_and_limit(school: Node, t
         said = " ".join(desk.output(f"assignment tests lab now {options}").split())
         assert "the earlier solution" in said and "test_timeout stays 5 s" in said and "solution: 20.00 of 20" in said, said
     said = desk.output("assignment tests lab now --solution class/piet --test-timeout 7s")
-    assert "earlier solution" not in said and "stays" not in said and "does not get full marks" in said
+    assert "earlier solution" not in said and "stays" not in said and "--trust-tests" in said
 
 
 def test_a_list_beside_the_settings_comes_before_the_students(node: Node, tmp_path: Path) -> None:
@@ -90,10 +90,9 @@ def test_a_list_beside_the_settings_comes_before_the_students(node: Node, tmp_pa
     assert desk.marks == [20, 20]
 
 
-@pytest.mark.soak
 def test_stored_tests_with_slips_keep_marking(tmp_path: Path) -> None:
     options = token_options(tmp_path)
-    with Node(tmp_path / "node", *options, program=released.program(released.V0_8)) as old:
+    with Node(tmp_path / "node", *options, program=released.program()) as old:
         desk = Desk(old, tmp_path, STAFF)
         write(desk, slips={"test_plot.py": RETURNS, "test_a.py": A, "testmesh.ini": TYPO},
               less={"test_plot.py": B, **hide()}, renamed={"test_b.py": B, "test_a.py": A, **hide()})

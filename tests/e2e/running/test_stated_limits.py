@@ -68,7 +68,7 @@ LIMITS = [
     limit("Size of testmesh.ini", 64 << 10, "64 KiB", lambda n: given(padded("scale = 20\n", n))),
     limit("Size of pytest's settings", 1 << 20, "1024 KiB",
           lambda n: given(more={"pytest.ini": padded("[pytest]\n", n)})),
-    limit("Rows of a section", 4096, "4096", lambda n: given("[points]\n" + lines("a{} = 1\n", n)), COSTLY),
+    limit("Rows of a section", 4096, "4096", lambda n: given("[points]\n" + lines("@a{} = 1\n", n)), COSTLY),
     limit("Points of a test", 1000, "1000", lambda n: given(f"[points]\ntest_a = {n}\n")),
     limit("Scale", 1000, "1000", lambda n: given(f"scale = {n}\n")),
     limit("Variables of the tests", 128, "128", lambda n: given("[env]\n" + lines("V{} = 1\n", n))),

@@ -99,7 +99,7 @@ def test_new_tests_outdate_an_adjustment(chromium: Browser, guarded: Node, tmp_p
     assert page.get_by_label("Seconds for each test").input_value() == "6"
     choose(page, "Your tests", tmp_path / "test_calc.py")
     press(page, "Send")
-    page.get_by_text("The earlier tests had a solution, and these have none").wait_for()
+    page.get_by_text("they are checked on the earlier solution").wait_for()
     page.keyboard.press("Escape")
     page.get_by_role("button", name="Apply").wait_for(state="detached")
     page.keyboard.press("Escape")
