@@ -16,7 +16,7 @@ MAKES_TESTS = re.compile(r"(?<![.\w])(setattr|globals|locals|vars|exec|scenarios
                          r"|\b(metaclass|__init_subclass__|load_tests|pytest_pycollect_\w+|pytest_collect_file)\b"
                          r"|from [\w.]*test[\w.]* import \*")
 # Matches calls of libraries that assert, but not a student's check_password() or score().
-CHECKS = re.compile(r"(^|\.)_?(assert|(raises|warns|deprecated_call|fail|failIf\w*|failUnless\w*|expect|verify|set_score)$)"
+CHECKS = re.compile(r"(^|\.)_?(assert|(raises|warns|deprecated_call|fail(If\w*|Unless\w*)?|expect|verify|set_score)$)"
                     r"|^(check|expect|pytest_check)\.|\.(should|check_returncode)\b")
 # Any other decorator may use the value that a test returns.
 PLAIN_DECORATORS = {"mark", "patch", "given", "settings", "example", "timeout", *DECORATORS}

@@ -77,14 +77,16 @@ def test_an_assignment_keeps_its_hidden_tests_solution_and_limit(school: Node, t
     assert "test_b.py::test_b" in desk.output("assignment tests lab now") and desk.exit_code > 1
     for options in "--force", "":
         said = " ".join(desk.output(f"assignment tests lab now {options}").split())
-        assert "the earlier solution" in said and "test_timeout stays 5 s" in said and "solution: 20.00 of 20" in said, said
+        assert "the earlier solution" in said and "test_timeout stays 5 s" in said, said
+        assert "solution: 20.00 of 20" in said, said
     said = desk.output("assignment tests lab now --solution class/piet --test-timeout 7s")
     assert "earlier solution" not in said and "stays" not in said and "--trust-tests" in said
 
 
 def test_a_list_beside_the_settings_comes_before_the_students(node: Node, tmp_path: Path) -> None:
     desk = Desk(node, tmp_path)
-    write(desk, tests={"test_a.py": "import six\n" + A, "course.txt": "six\n", "testmesh.ini": "requirements = course.txt"})
+    write(desk, tests={"test_a.py": "import six\n" + A, "course.txt": "six\n",
+                       "testmesh.ini": "requirements = course.txt"})
     desk.write({"class/piet/course.txt": "My notes on the course\n"})
     desk.type("run class --tests tests")
     assert desk.marks == [20, 20]

@@ -47,7 +47,8 @@ def test_sound_returns(tmp_path: Path, source: str) -> None:
     assert find_slips(tmp_path, source) == ""
 
 
-@pytest.mark.parametrize("line", ["test_ad", "test_a.py::test_ad", "test_a.py::TestAd::test_add", "test_ad[1]", "test_a"])
+@pytest.mark.parametrize("line", ["test_ad", "test_a.py::test_ad", "test_a.py::TestAd::test_add", "test_ad[1]",
+                                  "test_a"])
 def test_points_for_an_unknown_function(tmp_path: Path, line: str) -> None:
     source = "from calc import *\n" + ADD + "    setattr(add, 'a', vars(add))\n"
     assert find_slips(tmp_path, source, "test_add", line).endswith(f"nowhere in the tests: {line} (line 2)")
