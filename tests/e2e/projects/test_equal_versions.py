@@ -39,8 +39,10 @@ def index() -> Iterator[Index]:
 
 
 def settings(index: Index, installer: str = "uv") -> dict[str, str | None]:
-    without_uv = {"TESTMESH_UV": "/no/uv"} if installer == "pip" else {}
-    return {"PIP_EXTRA_INDEX_URL": index.url, "PIP_RETRIES": "0", "TESTMESH_SHARED_ENVS": None, **without_uv}
+    """With pip, a node refuses an extra index."""
+    source = {"TESTMESH_UV": "/no/uv", "PIP_FIND_LINKS": index.url + "tidelib/"} if installer == "pip" else {
+        "PIP_EXTRA_INDEX_URL": index.url}
+    return {"PIP_RETRIES": "0", "TESTMESH_SHARED_ENVS": None, **source}
 
 
 def client(node: Node, *words: object) -> str:
