@@ -2,6 +2,7 @@
 
 #include "node/doc/doc_part.h"
 #include "proto/base/mem.h"
+#include "proto/base/u64.h"
 
 #include <string.h>
 
@@ -12,6 +13,11 @@
 #define VERSION       1
 #define PROJECT_BYTES (4 + 4 * 8 + 4)
 #define TAGS_MAX      400000 /* with more the sketch has sums alone */
+
+/* A sketch of facts:  FACTS_VERSION u8 | of each bucket, the xor of its facts' digests u64 */
+#define FACTS_VERSION 2
+#define BUCKET_FACTS  4 /* on average, until there are BUCKETS_MAX */
+#define BUCKETS_MAX   500
 
 enum { FLAG_CANCEL = 1, FLAG_DEGRADED = 2, FLAG_SOURCES = 4, FLAG_PAST = 8 };
 
@@ -111,10 +117,33 @@ static void put(struct buf *out, uint64_t value, unsigned bytes)
         buf_putc(out, (char)(value >> (8 * i) & 0xff));
 }
 
+static size_t bucket_of(const struct doc_fact *fact, size_t bucket_count)
+{
+    return hash_crc32c(0, fact->key, strlen(fact->key)) % bucket_count;
+}
+
+static void xor_facts(const struct doc *doc, uint64_t *buckets, size_t bucket_count)
+{
+    for (size_t i = 0; doc && i < doc->fact_count; i++)
+        buckets[bucket_of(doc->facts[i].fact, bucket_count)] ^= doc->facts[i].fact->dig;
+}
+
+void doc_sketch_encode_facts(const struct doc *doc, struct buf *out)
+{
+    uint64_t buckets[BUCKETS_MAX] = {0};
+    size_t count = u64_min((doc ? doc->fact_count : 0) / BUCKET_FACTS + 1, BUCKETS_MAX);
+    xor_facts(doc, buckets, count);
+    put(out, FACTS_VERSION, 1);
+    for (size_t b = 0; b < count; b++)
+        put(out, buckets[b], 8);
+}
+
 void doc_sketch_encode(const struct doc *doc, struct buf *out)
 {
-    if (doc->fact_count > 0)
+    if (doc->fact_count > 0) {
+        doc_sketch_encode_facts(doc, out);
         return;
+    }
     if (doc->past) {
         put(out, VERSION, 1);
         put(out, FLAG_PAST, 1);
@@ -336,9 +365,48 @@ static void split_end(const struct split *self)
         self->fn(self->arg, &piece);
 }
 
+/* Pieces are small because a peer appends a whole piece if one fact in it is new. */
+#define PIECE_FACTS 64
+#define PIECE_BYTES 8192 /* Bytes of values in a piece; its last fact may exceed the limit. */
+
+void delta_split_facts(const struct delta *delta, doc_split_fn *fn, void *arg)
+{
+    for (size_t at = 0; at < delta->fact_count;) {
+        struct delta piece = {.id = delta->id, .facts = &delta->facts[at]};
+        for (size_t bytes = 0;
+             at < delta->fact_count && piece.fact_count < PIECE_FACTS && bytes < PIECE_BYTES;
+             piece.fact_count++, at++)
+            bytes += delta->facts[at].value ? strlen(delta->facts[at].value) : 0;
+        fn(arg, &piece);
+    }
+}
+
+static void split_facts(const struct doc *doc, const void *sketch, size_t len, doc_split_fn *fn,
+                        void *arg)
+{
+    struct reader from = {.at = sketch, .left = len};
+    uint64_t differences[BUCKETS_MAX] = {0};
+    size_t count = 0;
+    if (take(&from, 1) == FACTS_VERSION && from.left % 8 == 0 && from.left <= sizeof differences)
+        while (from.left > 0)
+            differences[count++] = take(&from, 8);
+    count = u64_max(count, 1); /* an unreadable sketch is one empty bucket */
+    xor_facts(doc, differences, count);
+    owned_mem struct doc_fact *facts = mem_new_array(doc->fact_count, sizeof *facts);
+    struct delta missing = {.id = doc->id, .facts = facts};
+    for (size_t i = 0; i < doc->fact_count; i++)
+        if (differences[bucket_of(doc->facts[i].fact, count)])
+            facts[missing.fact_count++] = *doc->facts[i].fact;
+    delta_split_facts(&missing, fn, arg);
+}
+
 void doc_sketch_split(const struct doc *doc, const void *sketch, size_t len, doc_split_fn *fn,
                       void *arg)
 {
+    if (doc->fact_count > 0) {
+        split_facts(doc, sketch, len, fn, arg);
+        return;
+    }
     owned_side mine = {0}, theirs = {0};
     bool is_read = len > 0 && side_read(&theirs, sketch, len);
     bool is_past = is_read && (theirs.flags & FLAG_PAST); /* it takes nothing else in */
@@ -350,7 +418,7 @@ void doc_sketch_split(const struct doc *doc, const void *sketch, size_t len, doc
         fn(arg, &(struct delta){.id = doc->id, .past = doc->past});
     if (doc->past || is_past)
         return;
-    if (doc->fact_count > 0 || !is_read) {
+    if (!is_read) {
         doc_split(doc, fn, arg);
         return;
     }

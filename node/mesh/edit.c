@@ -1,14 +1,17 @@
 /* Makes a user's edit durable on two nodes. An edit changes facts (the key-value data of a
  * document) or deletes a document by writing its tombstone (`past`).
  *
- * The edit is first appended locally. Then each round sends the documents, in pieces, to the peers
- * that have not confirmed them. The edit succeeds when all peers have, or after LAG_ROUNDS when one
+ * The edit is first appended locally. Then each round sends it, in pieces, to the peers
+ * that have not confirmed it. The edit succeeds when all peers have, or after LAG_ROUNDS when one
  * has. A removal succeeds even without a confirmation. */
 #include "node/mesh/edit.h"
 
+#include "node/doc/doc_copy.h"
 #include "node/doc/doc_json.h"
+#include "node/doc/doc_sketch.h"
 #include "node/mesh/pending.h"
 #include "node/mesh/step.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <assert.h>
@@ -17,21 +20,24 @@
 #define ROUNDS   10 /* All rounds must fit into the 15 s that nginx waits for an HTTP PUT. */
 /* How long an edit waits for slow peers, which may get the user's next request. */
 #define LAG_ROUNDS 2
-/* Pieces are small because a peer appends a whole piece if one fact in it is new. */
-#define PIECE_FACTS 64
-#define PIECE_BYTES 8192 /* Bytes of values in a piece; its last fact may exceed the limit. */
+/* A peer that is working through more pieces than this gets no further facts for a sketch. */
+#define BACKLOG_PIECES 32
 
-/* One transfer of the documents. Its PUTs have consecutive request ids. */
+/* The PUTs of one round to one peer. */
 struct transfer {
     uint64_t peer;
-    uint32_t first_rid;
-    uint32_t sent, confirmed;
+    uint32_t *rids; /* owned; of the unconfirmed PUTs */
+    size_t rid_count, rid_capacity;
+    uint64_t active_ms; /* the time of the last PUT or confirmation */
+    bool is_complete;
     bool is_copy; /* A draining peer serves clients, but its folder may soon be deleted. */
 };
 
 struct edit {
     uint64_t token;
-    uint64_t ids[MESH_EDIT_DOCS];
+    uint64_t id;          /* of the main document */
+    struct delta *pieces; /* owned; at least one for each document */
+    size_t piece_count, piece_capacity;
     bool is_removal;
     size_t appends; /* The number of local appends that are still running. */
     bool has_failed;
@@ -64,11 +70,9 @@ static bool can_store(const struct mesh *self, uint64_t node)
 
 static bool lacks_copy(const struct mesh *self, const struct edit *edit, uint64_t node)
 {
-    for (size_t i = 0; i < edit->transfer_count; i++) {
-        const struct transfer *transfer = &edit->transfers[i];
-        if (transfer->peer == node && transfer->sent > 0 && transfer->confirmed >= transfer->sent)
+    for (size_t i = 0; i < edit->transfer_count; i++)
+        if (edit->transfers[i].peer == node && edit->transfers[i].is_complete)
             return false;
-    }
     return can_store(self, node);
 }
 
@@ -84,36 +88,28 @@ static bool has_peer_to_ask(const struct mesh *self, const struct edit *edit, ui
     return false;
 }
 
-static void send_piece(struct mesh *self, struct transfer *transfer, const struct delta *piece)
+struct sender {
+    struct mesh *mesh;
+    struct transfer *transfer;
+    uint64_t dig; /* see struct wire_put */
+};
+
+static void send_piece(void *arg, const struct delta *piece)
 {
+    const struct sender *self = arg;
+    struct transfer *transfer = self->transfer;
     owned_buf text = BUF_INIT;
-    uint32_t rid = OWN_RID_SYNC | (uint32_t)++self->last_token;
-    if (transfer->sent++ == 0)
-        transfer->first_rid = rid;
+    uint32_t rid = OWN_RID_SYNC | (uint32_t)++self->mesh->last_token;
+    array_append(transfer->rids, transfer->rid_count, transfer->rid_capacity, rid);
+    transfer->active_ms = self->mesh->now_ms;
     delta_encode(piece, &text);
-    step_send(self, transfer->peer,
+    step_send(self->mesh, transfer->peer,
               &(struct wire_msg){.kind = WIRE_PUT,
                                  .put = {.rid = rid,
                                          .eid = piece->id,
                                          .kind = WIRE_PUT_DATA,
-                                         .delta = {(const uint8_t *)text.data, text.len}}});
-}
-
-static void send_doc(struct mesh *self, struct transfer *transfer, const struct doc *doc)
-{
-    if (doc->past)
-        send_piece(self, transfer, &(struct delta){.id = doc->id, .past = doc->past});
-    for (const struct doc_fact *at = doc_fact_after(doc, ""); at;) {
-        struct doc_fact facts[PIECE_FACTS];
-        size_t count = 0, bytes = 0;
-        for (; at && count < PIECE_FACTS && bytes < PIECE_BYTES;
-             at = doc_fact_after(doc, at->key)) {
-            facts[count++] = *at;
-            bytes += strlen(at->value);
-        }
-        send_piece(self, transfer,
-                   &(struct delta){.id = doc->id, .facts = facts, .fact_count = count});
-    }
+                                         .delta = {(const uint8_t *)text.data, text.len},
+                                         .dig = self->dig}});
 }
 
 static void begin_transfer(struct mesh *self, struct edit *edit, uint64_t peer)
@@ -123,10 +119,17 @@ static void begin_transfer(struct mesh *self, struct edit *edit, uint64_t peer)
     struct transfer *transfer = &edit->transfers[edit->transfer_count++];
     *transfer =
         (struct transfer){.peer = peer, .is_copy = !has_flag(self, peer, WIRE_FLAG_DRAINING)};
-    for (size_t i = 0; i < MESH_EDIT_DOCS && edit->ids[i]; i++) {
-        const struct doc *doc = mesh_doc(self, edit->ids[i]);
-        if (doc)
-            send_doc(self, transfer, doc);
+    for (size_t i = 0; i < edit->piece_count; i++) {
+        const struct delta *piece = &edit->pieces[i];
+        const struct doc *doc = mesh_doc(self, piece->id);
+        bool is_last = i + 1 == edit->piece_count || piece[1].id != piece->id;
+        struct sender sender = {.mesh = self, .transfer = transfer};
+        if (doc && doc->past) {
+            send_piece(&sender, &(struct delta){.id = doc->id, .past = doc->past});
+        } else if (doc && doc->fact_count > 0) {
+            sender.dig = is_last ? doc->digest : 0;
+            send_piece(&sender, piece);
+        }
     }
 }
 
@@ -143,14 +146,50 @@ static void begin_round(struct mesh *self, struct edit *edit)
             begin_transfer(self, edit, alive[i]);
 }
 
+static bool has_backlog(const struct mesh *self, uint64_t peer)
+{
+    for (const struct edit *edit = self->edits; edit; edit = edit->next) {
+        for (size_t i = 0; i < edit->transfer_count; i++) {
+            const struct transfer *transfer = &edit->transfers[i];
+            if (transfer->peer == peer && transfer->rid_count > BACKLOG_PIECES &&
+                self->now_ms < transfer->active_ms + ROUND_MS)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Does nothing if the PUT is not of this transfer. */
+static void confirm_piece(struct mesh *self, struct transfer *transfer,
+                          const struct wire_put_ok *ok)
+{
+    size_t at = 0;
+    while (at < transfer->rid_count && transfer->rids[at] != ok->rid)
+        at++;
+    if (at == transfer->rid_count)
+        return;
+    transfer->active_ms = self->now_ms;
+    if (ok->sketch.len > 0) {
+        const struct doc *doc = mesh_doc(self, ok->eid);
+        /* The missing facts may be on their way. The PUT stays open, and the next round asks
+         * again. */
+        if (!doc || has_backlog(self, transfer->peer))
+            return;
+        doc_sketch_split(doc, ok->sketch.data, ok->sketch.len, send_piece,
+                         &(struct sender){.mesh = self, .transfer = transfer});
+    }
+    transfer->rids[at] = transfer->rids[--transfer->rid_count];
+    transfer->is_complete = transfer->rid_count == 0;
+}
+
 void edit_put_ok(struct mesh *self, uint64_t peer, const struct wire_put_ok *ok)
 {
     for (struct edit *edit = self->edits; edit; edit = edit->next) {
         for (size_t i = 0; i < edit->transfer_count; i++) {
             struct transfer *transfer = &edit->transfers[i];
-            uint32_t piece = (ok->rid - transfer->first_rid) & ~OWN_RID_SYNC;
-            if (transfer->peer == peer && piece < transfer->sent)
-                edit->is_confirmed |= ++transfer->confirmed == transfer->sent && transfer->is_copy;
+            if (transfer->peer == peer)
+                confirm_piece(self, transfer, ok);
+            edit->is_confirmed |= transfer->is_complete && transfer->is_copy;
         }
     }
 }
@@ -162,7 +201,7 @@ static void report_outcome(struct mesh *self, const struct edit *edit, const cha
 {
     struct mesh_effect *effect = step_effect(self, MESH_NOTED);
     effect->token = edit->token;
-    effect->eval = edit->ids[0];
+    effect->eval = edit->id;
     effect->reason = reason;
     effect->is_ok = !reason;
     effect->lacks_copy =
@@ -175,9 +214,20 @@ static void append_delta(struct mesh *self, struct edit *edit, const struct delt
     edit->appends++;
 }
 
+static void keep_piece(void *arg, const struct delta *piece)
+{
+    struct edit *edit = arg;
+    struct delta copy;
+    delta_copy(piece, &copy);
+    array_append(edit->pieces, edit->piece_count, edit->piece_capacity, copy);
+}
+
 static void store_delta(struct mesh *self, struct edit *edit, const struct delta *delta)
 {
     assert(!delta->req && !(delta->past && delta->fact_count > 0));
+    delta_split_facts(delta, keep_piece, edit);
+    if (delta->id && delta->fact_count == 0)
+        keep_piece(edit, delta);
     if (delta->past)
         append_delta(self, edit, delta);
     for (size_t at = 0; at < delta->fact_count; at += DOC_FACTS_MAX) {
@@ -193,8 +243,7 @@ void edit_begin(struct mesh *self, uint64_t token, const struct mesh_edit *chang
 {
     assert(change->deltas[0].id);
     struct edit edit = {.token = token, .is_removal = change->is_removal, .next = self->edits};
-    for (size_t i = 0; i < MESH_EDIT_DOCS; i++)
-        edit.ids[i] = change->deltas[i].id;
+    edit.id = change->deltas[0].id;
     if (needs_peer(self, &edit) && !has_peer_to_ask(self, &edit, WIRE_FLAG_DRAINING)) {
         report_outcome(self, &edit, "too-few-replicas");
         return;
@@ -241,14 +290,24 @@ static bool advance_edit(struct mesh *self, struct edit *edit)
     return true;
 }
 
+static void free_edit(struct edit *edit)
+{
+    for (size_t i = 0; i < edit->piece_count; i++)
+        delta_fini(&edit->pieces[i]);
+    free(edit->pieces);
+    for (size_t i = 0; i < edit->transfer_count; i++)
+        free(edit->transfers[i].rids);
+    free(edit->transfers);
+    free(edit);
+}
+
 void edit_tick(struct mesh *self)
 {
     for (struct edit **at = &self->edits; *at;) {
         struct edit *edit = *at;
         if (advance_edit(self, edit)) {
             *at = edit->next;
-            free(edit->transfers);
-            free(edit);
+            free_edit(edit);
         } else {
             at = &edit->next;
         }
@@ -268,7 +327,6 @@ void edit_free(struct mesh *self)
 {
     for (struct edit *at = self->edits, *next; at; at = next) {
         next = at->next;
-        free(at->transfers);
-        free(at);
+        free_edit(at);
     }
 }

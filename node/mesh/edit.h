@@ -1,11 +1,11 @@
 /* edit: stores a user's change on this node and on a second full node before it is acknowledged. A
  * change sets facts (key-value data, such as an assignment's settings) or deletes a document.
  *
- * When the change is durable here, all full peers get its documents in PUT messages, which they
- * confirm only once they are on their disks. The documents are sent whole, because an edit
- * may repeat or build on an earlier one that was never confirmed. One confirmation is necessary.
- * The others are awaited for a short time, so that the user's next request finds the change on
- * whichever node a reverse proxy chooses. */
+ * When the change is durable here, all full peers get it in PUT messages, which they confirm only
+ * once it is on their disks. An edit may repeat or build on an earlier one that a peer lacks. So a
+ * peer whose document still differs responds with a sketch, and must confirm the differing facts
+ * too. One peer's confirmation is necessary. The others are awaited for a short time, so that the
+ * user's next request finds the change on whichever node a reverse proxy chooses. */
 #ifndef NODE_MESH_EDIT_H
 #define NODE_MESH_EDIT_H
 

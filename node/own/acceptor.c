@@ -43,6 +43,12 @@ static void say_ok(struct own *self, const struct append *put)
     msg->put_ok = (struct wire_put_ok){.rid = put->rid, .eid = put->id};
     if (doc && doc->seal)
         msg->put_ok.seal = doc->seal->ballot;
+    if (put->dig && (!doc || doc->digest != put->dig)) {
+        struct buf sketch = BUF_INIT;
+        doc_sketch_encode_facts(doc, &sketch);
+        msg->put_ok.sketch.len = sketch.len;
+        msg->put_ok.sketch.data = hold_memory(&self->out->hold, buf_steal(&sketch));
+    }
 }
 
 static void say_low(struct own *self, const struct append *put, enum wire_why_low why)
@@ -110,7 +116,7 @@ static void append_put(struct own *self, const struct append *put, struct delta 
 static bool is_done(const struct own *self, const struct delta *delta)
 {
     const struct doc *doc = find(self, delta->id);
-    return doc && doc_has(doc, delta);
+    return doc ? doc_has(doc, delta) : delta_is_empty(delta);
 }
 
 static bool is_missing(const struct own *self, const struct hash *blob)
@@ -252,7 +258,8 @@ void acceptor_put(struct own *self, uint64_t peer, const struct wire_put *messag
 {
     owned_delta delta = {0};
     struct err err = ERR_INIT;
-    struct append put = {.id = message->eid, .peer = peer, .rid = message->rid};
+    struct append put = {
+        .id = message->eid, .peer = peer, .rid = message->rid, .dig = message->dig};
     if (is_under_way(self, peer, message->rid))
         return;
     if (packed_decode(&message->delta, &delta, &err) ||

@@ -136,6 +136,7 @@ struct append {
     uint32_t rid;
     struct ballot ballot;
     uint64_t ask;
+    uint64_t dig; /* of a PUT */
     bool is_vote; /* PUT claim or seal */
     bool is_answered;
 };

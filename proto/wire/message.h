@@ -400,13 +400,14 @@ struct wire_put {
     uint64_t eid;
     uint8_t kind; /* enum wire_put_kind or a later one */
     struct wire_bytes delta;
+    uint64_t dig; /* of the sender's document of facts, to be compared after `delta`; or 0 */
 };
 
 struct wire_put_ok {
     uint32_t rid;
     uint64_t eid;
-    struct wire_bytes delta; /* what the asker may not have; or none */
-    struct ballot seal;      /* of the seal that the sender holds; or none */
+    struct wire_bytes sketch; /* of the facts, if their digest is not the PUT's `dig`; or none */
+    struct ballot seal;       /* of the seal that the sender holds; or none */
 };
 
 enum wire_why_low {

@@ -221,9 +221,9 @@ FIELDS(live, EVAL(wire_live), FENCE(wire_live), BOOL(wire_live, preparing),
 FIELDS(doc, U32(wire_doc, rid), EVAL(wire_doc), U32(wire_doc, seq), BOOL(wire_doc, more),
        BYTES(wire_doc, delta, WIRE_DELTA_MAX));
 FIELDS(put, U32(wire_put, rid), EVAL(wire_put), U8(wire_put, kind),
-       BYTES(wire_put, delta, WIRE_DELTA_MAX));
-FIELDS(put_ok, U32(wire_put_ok, rid), EVAL(wire_put_ok), BYTES(wire_put_ok, delta, WIRE_DELTA_MAX),
-       PART(wire_put_ok, seal, fence));
+       BYTES(wire_put, delta, WIRE_DELTA_MAX), U64(wire_put, dig));
+FIELDS(put_ok, U32(wire_put_ok, rid), EVAL(wire_put_ok),
+       BYTES(wire_put_ok, sketch, WIRE_SKETCH_MAX), PART(wire_put_ok, seal, fence));
 FIELDS(put_low, U32(wire_put_low, rid), EVAL(wire_put_low), FENCE(wire_put_low),
        U8(wire_put_low, why));
 FIELDS(sync, U32(wire_sync, rid), GONE,

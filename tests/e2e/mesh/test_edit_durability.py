@@ -5,6 +5,8 @@ import json
 import shutil
 import subprocess
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
@@ -74,6 +76,39 @@ def test_edits_outlive_the_disk_that_took_them(pair: Mesh) -> None:
     assert course.ask("GET", run).status == 404
     course.hand_in("Rui", CODE)
     assert course.wait_marked()["Rui"] == 7
+
+
+def test_a_save_in_a_large_class_sends_few_bytes(tmp_path: Path) -> None:
+    names, criteria = [f"student{i:04}" for i in range(3000)], ["style", "report", "design", "docs", "talk"]
+    with mesh_with_tokens(tmp_path, 3, "--slots", "1") as mesh:
+        course = Course.create(mesh.start()[0], STAFF, {calculators.MODULE: calculators.TESTS}, "\n".join(names))
+        run = f"/evaluation/{course.id}"
+        body = {"criteria": [{"name": name, "max": 4} for name in ("tests", *criteria)]}
+        assert course.ask("PUT", run + "/criteria", body).status == 200
+        for first in range(0, len(names), 750):
+            rows = ["student" + "".join(f",{name},{name} comment" for name in criteria),
+                    *(name + f",2,{'Well done. ' * 18}" * len(criteria) for name in names[first:first + 750])]
+            assert mesh[0].request("POST", run + "/points", "\n".join(rows), {"Authorization": f"Bearer {STAFF}"},
+                                   timeout=200).status == 200
+
+        def count_sent() -> float:
+            ask(mesh[1], STAFF, "GET", "/evaluation")  # a list makes all nodes send their waiting changes
+            lines = (line for node in mesh.nodes for line in ask(node, STAFF, "GET", "/metrics").body.splitlines())
+            return sum(float(line.split()[-1]) for line in lines
+                       if line.startswith(b"testmesh_mesh_frame_bytes_total") and b'"out"' in line)
+
+        def save(name: str) -> int:
+            return course.ask("PUT", f"{run}/points/{name}", {"points": {"style": 3}}).status
+
+        # The smallest of three, because a slow peer may still be copying the tables at first.
+        sent = [count_sent()]
+        for name in names[:3]:
+            assert save(name) == 200
+            sent.append(count_sent())
+        assert 0 < min(after - before for before, after in pairwise(sent)) < 20_000
+        with ThreadPoolExecutor(8) as pool:
+            assert list(pool.map(save, names[3:27])) == [200] * 24
+        assert count_sent() - sent[-1] < 24 * 20_000
 
 
 def test_a_node_without_its_peer_only_revokes_and_deletes(pair: Mesh) -> None:

@@ -8,7 +8,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
-static struct doc *whole;
+static struct doc *whole, *with_facts;
 
 static void make_whole(void)
 {
@@ -17,6 +17,7 @@ static void make_whole(void)
     whole = doc_new(RANDOM_ID);
     for (int i = 0; i < 60; i++)
         random_step(&rand, whole);
+    with_facts = doc_with_facts(NULL, RANDOM_ID, &(struct doc_fact){"key", 1, "value", 0}, 1);
 }
 
 static void refuse_piece(void *arg, const struct delta *piece)
@@ -38,5 +39,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     owned_buf sketch = BUF_INIT;
     doc_sketch_encode(whole, &sketch);
     doc_sketch_split(whole, sketch.data, sketch.len, refuse_piece, NULL);
+    owned_doc *facts = doc_new(RANDOM_ID);
+    doc_sketch_split(with_facts, bytes, len, join_piece, facts);
     return 0;
 }

@@ -112,6 +112,33 @@ static void a_document_is_read_back(void **unused)
     doc_free(back);
 }
 
+static void count_facts(void *arg, const struct delta *piece)
+{
+    *(size_t *)arg += piece->fact_count;
+}
+
+static void a_sketch_asks_for_few_facts(void **unused)
+{
+    (void)unused;
+    owned_buf sketch = BUF_INIT;
+    struct doc *doc = doc_new(ID);
+    size_t count = 0;
+    for (int i = 0; i < 5000; i++) {
+        owned_mem char *key = mem_printf("points/student%04d", i);
+        put(doc, key, 1, "2");
+    }
+    doc_sketch_encode(doc, &sketch);
+    doc_sketch_split(doc, sketch.data, sketch.len, count_facts, &count);
+    assert_int_equal(count, 0);
+    put(doc, "points/student0007", 2, "3");
+    doc_sketch_split(doc, sketch.data, sketch.len, count_facts, &count);
+    assert_in_range(count, 1, 25);
+    count = 0;
+    doc_sketch_split(doc, sketch.data, sketch.len - 1, count_facts, &count);
+    assert_int_equal(count, 5000);
+    doc_free(doc);
+}
+
 /* Whatever comes first: nothing of the other gets in. */
 static void an_evaluation_has_no_facts(void **unused)
 {
@@ -156,8 +183,11 @@ static void wrong_facts_are_refused(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_larger_revision_wins), cmocka_unit_test(any_order_gives_one_document),
-        cmocka_unit_test(a_document_is_read_back),  cmocka_unit_test(an_evaluation_has_no_facts),
+        cmocka_unit_test(the_larger_revision_wins),
+        cmocka_unit_test(any_order_gives_one_document),
+        cmocka_unit_test(a_document_is_read_back),
+        cmocka_unit_test(a_sketch_asks_for_few_facts),
+        cmocka_unit_test(an_evaluation_has_no_facts),
         cmocka_unit_test(wrong_facts_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

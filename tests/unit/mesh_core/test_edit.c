@@ -131,6 +131,89 @@ static void a_repeat_copies_what_was_not_confirmed(void **unused)
     meshes_free(world);
 }
 
+#define STUDENTS 3000
+
+static void give_points(struct node *node, size_t first, size_t count, uint64_t rev)
+{
+    static char keys[STUDENTS][24], value[200];
+    static struct doc_fact facts[STUDENTS];
+    memset(value, 'x', sizeof value - 1);
+    for (size_t i = 0; i < count; i++) {
+        (void)snprintf(keys[i], sizeof keys[i], "%zu", first + i);
+        facts[i] = (struct doc_fact){.key = keys[i], .rev = rev, .value = value};
+    }
+    const struct mesh_edit change = {.deltas = {{.id = EVAL, .facts = facts, .fact_count = count}}};
+    tell(node, (struct mesh_event){.kind = MESH_EDIT, .token = 9 + first, .edit = &change});
+}
+
+/* Returns the bytes of all frames until the edits of `node` have succeeded. No time passes, so
+ * that no round of sync helps. */
+static size_t finish_edits(struct node *node, size_t count)
+{
+    struct meshes *world = node->world;
+    size_t bytes = 0, first = world->sent_count;
+    node->seen_count = 0;
+    settle(world);
+    assert_int_equal(count_seen(node, MESH_NOTED), count);
+    for (size_t i = 0; i < node->seen_count; i++)
+        assert_true(node->seen[i].kind != MESH_NOTED || node->seen[i].is_ok);
+    for (size_t i = first; i < world->sent_count; i++)
+        bytes += world->sent[i].len;
+    return bytes;
+}
+
+static void an_edit_sends_its_facts_and_those_that_the_peer_lacks(void **unused)
+{
+    (void)unused;
+    struct meshes *world = meshes_new(2, 1);
+    struct node *a = &world->nodes[0], *b = &world->nodes[1];
+    world->loses = loses_frames;
+    give_points(a, 0, STUDENTS, 1);
+    settle(world);
+    pass(world, 10000);
+    assert_string_equal(outcome(a), "edit-unconfirmed");
+    world->loses = NULL;
+    for (size_t i = 1; i <= 8; i++) /* b lacks the whole document, and gets it once */
+        give_points(a, i, 1, 2);
+    assert_in_range(finish_edits(a, 1), STUDENTS * 200, STUDENTS * 300);
+    assert_int_equal(doc_of(b, EVAL)->digest, doc_of(a, EVAL)->digest);
+    pass(world, 1000);
+    assert_int_equal(count_seen(a, MESH_NOTED), 8);
+
+    give_points(a, 10, 1, 2);
+    assert_in_range(finish_edits(a, 1), 200, 500);
+
+    world->loses = loses_frames; /* each node gets a fact that the other lacks */
+    give_points(a, 20, 1, 2);
+    give_points(b, 21, 1, 2);
+    settle(world);
+    world->loses = NULL;
+    give_points(a, 22, 1, 2);
+    assert_in_range(finish_edits(a, 1), 400, 10000);
+    assert_int_equal(doc_fact(doc_of(b, EVAL), "20")->rev, 2);
+    assert_int_equal(doc_fact(doc_of(b, EVAL), "21")->rev, 2);
+    meshes_free(world);
+}
+
+static void missed_facts_must_be_on_the_second_disk_too(void **unused)
+{
+    (void)unused;
+    struct meshes *world = meshes_new(2, 1);
+    struct node *a = &world->nodes[0], *b = &world->nodes[1];
+    world->loses = loses_frames;
+    give_points(a, 1, 200, 1);
+    settle(world);
+    world->loses = NULL;
+    b->is_disk_stopped = true;
+    for (edit(a, "mark", false); b->write_count > 0; settle(world)) {
+        assert_string_equal(outcome(a), "waits");
+        durable(b);
+    }
+    assert_string_equal(outcome(a), "ok");
+    assert_int_equal(doc_of(b, EVAL)->fact_count, 201);
+    meshes_free(world);
+}
+
 static void workers_and_dead_or_draining_nodes_do_not_count(void **unused)
 {
     (void)unused;
@@ -159,6 +242,8 @@ int main(void)
         cmocka_unit_test(any_sound_peer_is_enough),
         cmocka_unit_test(a_slow_peer_has_the_edit_before_it_is_acknowledged),
         cmocka_unit_test(a_repeat_copies_what_was_not_confirmed),
+        cmocka_unit_test(an_edit_sends_its_facts_and_those_that_the_peer_lacks),
+        cmocka_unit_test(missed_facts_must_be_on_the_second_disk_too),
         cmocka_unit_test(workers_and_dead_or_draining_nodes_do_not_count),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
