@@ -181,14 +181,6 @@ static const json_t *find_json(const struct result *result, size_t index)
     return json_object_get(json_object_get(result->json, "projects"), result->projects[index].name);
 }
 
-/* Returns the mark that counts, or NULL if there is none. */
-static const double *find_mark(const struct result_project *project)
-{
-    if (project->is_adjusted || project->has_criteria)
-        return project->mark >= 0 ? &project->mark : NULL;
-    return project->has_nota ? &project->nota : NULL;
-}
-
 /* `cause` may be "". */
 static void put_note(const struct result *result, size_t index, const char *cause, struct buf *out)
 {
@@ -367,7 +359,7 @@ static void add_project(struct tabular *table, const struct result *result, size
     buf_printf(&note, "%s%s", note.len > 0 && total_note.len > 0 ? "; " : "", buf_str(&total_note));
     tabular_add(table, TEXT_PLAIN, "%s", project->label);
     report_add_verdict(table, json);
-    add_figures(table, result, &project->counts, find_mark(project),
+    add_figures(table, result, &project->counts, result_find_mark(project),
                 points_are_incomplete(json) ? "incomplete" : "-",
                 is_total ? result->eval_time_s : project->time_s, buf_str(&note));
 }
@@ -440,7 +432,7 @@ void report_summary(const struct result *result, size_t uncollected, bool colour
     else if (project->repair != NULL && strcmp(verdict, "incomplete") == 0)
         text_styled(style_of(verdict), "incomplete: ", colour, out);
     text_styled(style_of(verdict), buf_str(&counts), colour, out);
-    const double *mark = find_mark(project);
+    const double *mark = result_find_mark(project);
     if (mark != NULL) {
         buf_puts(out, "; mark ");
         text_mark(*mark, out);

@@ -422,6 +422,13 @@ const struct result_project *result_find(const struct result *self, const char *
                    compare_with_project);
 }
 
+const double *result_find_mark(const struct result_project *project)
+{
+    if (project->is_adjusted || project->has_criteria)
+        return project->mark >= 0 ? &project->mark : NULL;
+    return project->has_nota ? &project->nota : NULL;
+}
+
 const json_t *result_find_module(const struct result *self, const char *path)
 {
     const json_t *all = json_object_get(self->json, "module_results");

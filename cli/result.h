@@ -127,6 +127,9 @@ int result_exit_code(const struct result *self, double fail_under);
 /* Returns the project with this name, borrowed, or NULL. Takes logarithmic time. */
 const struct result_project *result_find(const struct result *self, const char *name);
 
+/* Returns the mark that counts, borrowed, or NULL if there is none. */
+const double *result_find_mark(const struct result_project *project);
+
 /* Returns the JSON of a lone project's module, borrowed. Returns NULL if there is no such module,
  * or more than one project. */
 const json_t *result_find_module(const struct result *self, const char *path);

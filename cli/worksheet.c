@@ -205,7 +205,7 @@ static int fill_worksheet(struct http_client *http, const struct worksheet_optio
     if (json_in_bool(report, "partial", false) && self->output == NULL)
         return err_set(err, ERR_INVALID,
                        "the file for Canvas has only this assignment and the students with a mark, "
-                       "so it cannot replace your gradebook; name a new file with -o");
+                       "so it cannot replace your gradebook; name a new CSV file with -o");
     print_warnings(report, self->document);
     if (json_in_int(report, "filled", 0) == 0) {
         print_report(report, self->document);

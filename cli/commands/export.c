@@ -5,7 +5,9 @@
 #include "cli/namesakes.h"
 #include "cli/points.h"
 #include "cli/resolve.h"
+#include "cli/result.h"
 #include "cli/sources.h"
+#include "cli/text.h"
 #include "cli/verb.h"
 #include "cli/warnings.h"
 #include "cli/worksheet.h"
@@ -16,6 +18,8 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
+
+#define NAME_SHOWN 300 /* bytes */
 
 /* The formats, in the order of the choices of --as. */
 enum {
@@ -224,6 +228,23 @@ static int export_format(struct http_client *http, const char *id,
     return rc != 0 ? rc : worksheet_write(file, &answer.body, err);
 }
 
+static int report_without_mark(const json_t *document, struct err *err)
+{
+    owned_result result = {0};
+    owned_buf names = BUF_INIT;
+    if (result_read(&result, document, err) != 0)
+        return err->code;
+    for (size_t p = 0; p < result.project_count; p++) {
+        if (result_find_mark(&result.projects[p]) != NULL)
+            continue;
+        buf_puts(&names, names.len > 0 ? "; " : "");
+        text_safe(result.projects[p].label, NAME_SHOWN, &names);
+    }
+    if (names.len > 0)
+        fprintf(stderr, "note: without a mark, and so not in the table: %s\n", buf_str(&names));
+    return 0;
+}
+
 /* Fills in the worksheet, if any, and then exports the format with that worksheet's maximum
  * mark. */
 static int export_all(struct http_client *http, const char *id, const struct export_options *self,
@@ -241,10 +262,11 @@ static int export_all(struct http_client *http, const char *id, const struct exp
                                                 .document = document};
     if (self->into != NULL && worksheet_fill_in(http, id, &worksheet, &out_of, err) != 0)
         return err->code;
-    return outputs.has_format
-               ? export_format(http, id, self, out_of.len > 0 ? buf_str(&out_of) : self->out_of,
-                               outputs.format, err)
-               : 0;
+    if (outputs.has_format &&
+        export_format(http, id, self, out_of.len > 0 ? buf_str(&out_of) : self->out_of,
+                      outputs.format, err) != 0)
+        return err->code;
+    return self->format == FORMAT_CANVAS ? report_without_mark(document, err) : 0;
 }
 
 static int run(const void *options, const struct opt_list *operands, const struct cli_parts *parts)

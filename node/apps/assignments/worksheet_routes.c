@@ -141,7 +141,7 @@ static void put_report(const struct sheet *sheet, const struct columns *columns,
     json_out_open_object(&out);
     json_out_key_uint(&out, "filled", report->filled);
     json_out_key_uint(&out, "dated", report->dated);
-    json_out_key_bool(&out, "partial", columns->platform == PLATFORM_CANVAS);
+    json_out_key_bool(&out, "partial", columns->section != SHEET_NONE);
     json_out_key_real(&out, "out_of", report->out_of / 100.0, 2);
     json_out_key_str(&out, "column", sheet_text(sheet, sheet->head, columns->mark));
     json_out_key_str(

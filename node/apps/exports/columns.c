@@ -245,35 +245,37 @@ static bool is_same(const char *text, void *arg)
     return strcmp(*same, text) == 0;
 }
 
-/* Accepts "Monday, 2 November 2026, 10:11 AM" in any language, "-" and an empty cell. Sets the bool
- * at `arg` if the cell is not empty. */
+/* Accepts "Monday, 2 November 2026, 10:11 AM" in any language, and "-". Moodle leaves no date
+ * empty, unlike comments. */
 static bool is_date(const char *text, void *arg)
 {
+    (void)arg;
     size_t digits = 0;
-    *(bool *)arg |= *text != '\0';
     for (const char *at = text; *at; at++)
         digits += isdigit((unsigned char)*at) != 0;
-    return columns_is_unmarked(text) ||
+    return (*text && columns_is_unmarked(text)) ||
            (digits >= 4 && digits <= 14 && strchr(text, ':') && !strpbrk(text, "<;"));
 }
 
 /* Whether two titles differ only in brackets: "Last modified (submission)", "… (grade)". */
 static bool has_same_stem(const char *title, const char *other)
 {
-    size_t len = strcspn(title, "(");
-    return title[len] && strncmp(title, other, len + 1) == 0;
+    const char *bracket = strchr(title, '(');
+    bracket = bracket ? bracket : strstr(title, "（");
+    return bracket && strncmp(title, other, (size_t)(bracket - title) + 1) == 0;
 }
 
-/* The date of the grade is the last date, and the comments follow it. */
+/* The date of the grade is titled like that of the submission, or else is the last date. The
+ * comments follow it. */
 static void find_comments(struct columns *self, const struct sheet *sheet)
 {
     size_t dates = SHEET_NONE, titled = sheet_find_title(sheet, "Feedback comments");
-    for (size_t c = self->maximum + 1; c < searched_columns(sheet) && c < titled; c++) {
-        bool has_text = false;
-        bool is_dates = is_true_for_all_students(self, sheet, c, is_date, &has_text) && has_text;
-        for (size_t k = self->maximum + 1; k < c && !is_dates; k++)
-            is_dates = has_same_stem(title_of(sheet, k), title_of(sheet, c));
-        dates = is_dates ? c : dates;
+    bool is_pair = false;
+    for (size_t c = self->maximum + 1; c < searched_columns(sheet) && c < titled && !is_pair; c++) {
+        for (size_t k = self->maximum + 1; k < c && !is_pair; k++)
+            is_pair = has_same_stem(title_of(sheet, k), title_of(sheet, c));
+        if (is_pair || is_true_for_all_students(self, sheet, c, is_date, NULL))
+            dates = c;
     }
     bool has_next = dates != SHEET_NONE && dates + 1 < sheet_columns(sheet);
     size_t modified = sheet_find_title(sheet, "Last modified (grade)");
@@ -418,10 +420,15 @@ static void find_canvas(struct columns *self, const struct sheet *sheet)
     size_t section = sheet_find_title(sheet, "Section");
     if (id == SHEET_NONE || name == SHEET_NONE || section == SHEET_NONE)
         return;
-    self->section = u64_max(section, u64_max(id, name));
     self->platform = PLATFORM_CANVAS;
     self->id = id;
     self->name = name;
+    /* An instructor's own table may have these three titles too. */
+    size_t last;
+    if (count_assignments(self, sheet, &last) > 0 ||
+        columns_titled(sheet, "SIS User ID|SIS Login ID|") != SHEET_NONE ||
+        (sheet->head + 1 < sheet->row_count && !columns_is_student(self, sheet, sheet->head + 1)))
+        self->section = u64_max(section, u64_max(id, name));
 }
 
 /* The maximum is in the title, or in a row above the students as with Canvas. */

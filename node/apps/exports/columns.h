@@ -27,7 +27,7 @@ struct columns {
     size_t unlocked; /* Moodle's "Grade can be changed", if it has this title */
     size_t modified; /* Moodle's "Last modified (grade)" */
     size_t comments;
-    size_t section;  /* the last of the students' columns in Canvas */
+    size_t section;  /* the last of the students' columns, in a file that Canvas exported */
     uint32_t out_of; /* the maximum mark in hundredths; 0: the table does not say */
     char point;      /* the decimal separator */
 };

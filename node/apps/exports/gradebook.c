@@ -166,7 +166,7 @@ void gradebook_moodle(const struct gradebook *self, struct buf *to)
         result_put_capped(&self->summary->projects[p], self->out_of, '.', &mark);
         csv_text(&csv, id);
         csv_plain(&csv, buf_str(&mark));
-        csv_plain(&csv, self->exported_at);
+        csv_plain(&csv, mark_is_known(&self->summary->projects[p]) ? self->exported_at : "-");
         csv_text(&csv, buf_str(&brief));
         csv_end_row(&csv);
     }

@@ -33,7 +33,8 @@ int gradebook_check_gaps(struct gaps gaps, bool is_forced, struct err *err) ERR_
 void gradebook_results(const struct gradebook *self, struct buf *to);
 
 /* Writes a table for Moodle's "Upload grading worksheet"; needs a matrix. A student without a known
- * number is identified by name. Its rows override the grades that were typed in Moodle.
+ * number is identified by name. A row with a mark overrides the grade and comment that were typed
+ * in Moodle; any other row has no date, so that they stay.
  * Marks are capped at the maximum, because Moodle ignores higher ones. */
 void gradebook_moodle(const struct gradebook *self, struct buf *to);
 

@@ -332,13 +332,23 @@ static const struct person **list_sought(const struct matcher *self, size_t clas
     return sought;
 }
 
+/* Whether two names are the same, or become so when the family name is moved to the other end. */
+static bool is_same_name(const char *a, const char *b)
+{
+    owned_mem char *left = people_letters(a);
+    owned_mem char *right = people_letters(b);
+    owned_mem char *twice = mem_printf("%s%s", left, left);
+    return strlen(left) == strlen(right) && strstr(twice, right);
+}
+
 /* `names` has the keys of all authors. */
 static bool has_others_name(const struct matcher *self, struct table *names,
                             const struct roster_author *author, size_t row)
 {
-    uint64_t key = key_letters(self->rows[row].person.name);
-    return self->sheet && key != 0 && key != key_letters(author->person.name) &&
-           *table_at(names, key) != TABLE_NONE;
+    const char *name = self->rows[row].person.name;
+    uint64_t key = key_letters(name);
+    return self->sheet && key != 0 && *table_at(names, key) != TABLE_NONE &&
+           !is_same_name(name, author->person.name);
 }
 
 static void match_students(const struct matcher *self)

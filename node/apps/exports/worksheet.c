@@ -258,7 +258,7 @@ void worksheet_fill(struct sheet *sheet, const struct columns *columns,
 void worksheet_put(struct sheet *sheet, const struct columns *columns,
                    const struct worksheet_report *report, struct buf *to)
 {
-    if (columns->platform != PLATFORM_CANVAS) {
+    if (columns->section == SHEET_NONE) {
         sheet_write(sheet, to);
         return;
     }

@@ -11,6 +11,7 @@ import zipfile
 from pathlib import Path
 
 import calculators
+import downloads
 import pytest
 import worksheets
 import zips
@@ -92,6 +93,53 @@ def test_rows_with_other_ids_stay_empty(node: Node, id: str) -> None:
     assert [row[4] for row in cells(post(node, id, table).body.decode(), ",")[1:4]] == [
         "", "", calculators.MARKS[NAMES[2]]]
     assert "Ana Silva (Rui Costa); Rui Costa (Ana Silva)" in post(node, id, table, "?report=1").json()["warnings"][0]
+
+
+@pytest.mark.parametrize("titles, comment", [
+    ("Modifié (travail),Modifié (note),Feedback,Oral", "23:59 ok"), ("修改（提交）,修改（成绩）,评语,口试", "23:59 ok"),
+    ("Abgabe,Bewertet,Kommentar", "2026-11-03 10:15 ok")])
+def test_a_comment_with_a_time_is_not_the_date_of_the_grade(node: Node, id: str, titles: str, comment: str) -> None:
+    oral = ",2026-11-05 10:30" * (titles.count(",") - 2)
+    table = (f"ID,Nom,Note,Max,{titles}\nParticipant 41234,Ana Silva,,20,-,-,{comment}{oral}\n"
+             f"Participant 41235,Rui Costa,,20,-,-,{oral}\n")
+    _, ana, rui = cells(post(node, id, table.encode()).body.decode(), ",")
+    assert ana[5].endswith("Z") and rui[5].endswith("Z") and (ana[6], rui[6]) == (comment, COMMENT)
+    assert ana[7:] == rui[7:] == oral.split(",")[1:]
+
+
+def test_li_yang_and_yang_li_get_their_marks(node: Node) -> None:
+    """Canvas's files have the family name first, and its gradebook may have it in another column."""
+    pupils = {"Li Yang": calculators.PUPILS["Ana Silva"], "Yang Li": calculators.PUPILS["Rui Costa"]}
+    id = node.submit(zips.of_files(downloads.canvas(pupils)), fields=[calculators.tests()])
+    node.wait_done(id)
+    table = b"LastName,FirstName,ID,Section,Lab (7)\nYang,Li,41234,A,\nLi,Yang,41235,A,\n"
+    assert [row[4] for row in cells(post(node, id, table).body.decode(), ",")[1:]] == ["20.00", "13.33"]
+
+
+def test_an_own_table_with_canvas_titles_stays_whole(node: Node, id: str, tmp_path: Path) -> None:
+    table = "Student,ID,Section,Essay,Lab\nAna Silva,1,A,12,{}\nEva Dias,2,B,15,\n"
+    (tmp_path / "grades.csv").write_text(table.format(""))
+    done = export(node, id, tmp_path, "--column", "Lab")
+    assert (tmp_path / "grades.csv").read_text() == table.format("20.00"), done.stderr
+
+
+def test_students_without_a_mark_keep_what_the_platform_has(node: Node, tmp_path: Path) -> None:
+    id = node.submit(calculators.download(), fields=[calculators.tests(), ("name", None, None, b"half marked")])
+    node.wait_done(id)
+
+    def client(verb: str, *words: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run([PROGRAM, verb, id, *words, "--node", f"http://{node.address}"], cwd=tmp_path,
+                              capture_output=True, text=True, check=True)
+
+    assert "without a mark" not in client("export", "--as", "canvas").stderr
+    client("criteria", "tests=15", "report=5")
+    client("adjust", "Ana Silva", "--points", "report=5")
+    client("adjust", "Max Lopes", "0", "--comment", "no code")
+    canvas = client("export", "--as", "canvas")
+    assert [row[0] for row in cells(canvas.stdout, ",")[2:]] == ["Ana Silva", "Max Lopes"]
+    assert "not in the table: Inês Reis; Rui Costa; Zoé Müller\n" in canvas.stderr
+    rows = cells(client("export", "--as", "moodle").stdout, ",")[1:]
+    assert sorted((row[1], row[2] == "-") for row in rows) == [("", True)] * 3 + [("0.00", False), ("20.00", False)]
 
 
 def test_which_assignment_is_asked_where_it_is_not_clear(node: Node, id: str) -> None:

@@ -148,6 +148,13 @@ def test_a_restart_without_peers(pair: Mesh) -> None:
         refused, forced = (course.ask(method, f"/evaluation/{course.id}/{table}{query}", body)
                            for query in ("", "?force=1"))
         assert (refused.status, forced.status) == (409, 200) and b"testmesh retire" in refused.body
+    grades = Path(pair.folder, "grades.csv")
+    grades.write_text("Name,Mark\nAna,\n")
+    for words in ("--as", "moodle"), ("--as", "canvas"), ("--into", str(grades), "-o", "-"):
+        table, message = client(whole, "export", course.id, *words).communicate(timeout=WAIT_S)
+        assert not table and "testmesh retire" in message and "--force" in message
+        table, message = client(whole, "export", course.id, *words, "--force").communicate(timeout=WAIT_S)
+        assert "Ana" in table and "20.00" in table, message
     assert "out of date" in client(whole, "ls").communicate(timeout=WAIT_S)[1]
     assert "could not compare its data" in client(whole, "mesh").communicate(timeout=WAIT_S)[0]
     assert ask(half, STAFF, "GET", "/stats").status == 503
