@@ -11,6 +11,7 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -27,6 +28,16 @@ void worksheet_add_query(struct buf *path, const char *name, const char *value)
     http_escape(value, "", path);
 }
 
+int worksheet_save(const char *file, const struct buf *body, mode_t mode, struct err *err)
+{
+    struct stat old;
+    if (lstat(file, &old) != 0 || S_ISREG(old.st_mode))
+        return file_replace(file, buf_str(body), body->len, mode, err);
+    owned_fd int fd = open(file, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
+    return fd < 0 ? err_set(err, ERR_IO, "open %s: %m", file)
+                  : file_write_all(fd, buf_str(body), body->len, err);
+}
+
 int worksheet_write(const char *file, const struct buf *body, struct err *err)
 {
     struct stat old;
@@ -35,7 +46,7 @@ int worksheet_write(const char *file, const struct buf *body, struct err *err)
         return 0;
     }
     mode_t mode = stat(file, &old) == 0 ? old.st_mode & 0777 : 0600;
-    int rc = file_replace(file, buf_str(body), body->len, mode, err);
+    int rc = worksheet_save(file, body, mode, err);
     if (rc == 0)
         fprintf(stderr, "wrote %s\n", file);
     return rc;

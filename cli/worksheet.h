@@ -29,6 +29,11 @@ int worksheet_fill_in(struct http_client *http, const char *id,
  * NULL. */
 void worksheet_add_query(struct buf *path, const char *name, const char *value);
 
+/* Replaces a regular file atomically, with the permissions `mode`. Anything else, such as a device,
+ * a pipe or a symbolic link, is written to and stays what it is. */
+int worksheet_save(const char *file, const struct buf *body, mode_t mode,
+                   struct err *err) ERR_CHECKED;
+
 /* Writes `body` to `file`, or to standard output for NULL and "-". An existing file keeps its
  * permissions; a new one is private. */
 int worksheet_write(const char *file, const struct buf *body, struct err *err) ERR_CHECKED;

@@ -18,7 +18,6 @@
 #include "cli/text.h"
 #include "cli/worksheet.h"
 #include "proto/base/clock.h"
-#include "proto/base/file.h"
 #include "proto/base/id.h"
 #include "proto/base/mem.h"
 
@@ -529,7 +528,7 @@ static int write_links(struct invocation *self, struct err *err)
     const char *file = self->options->output;
     return file == NULL || strcmp(file, "-") == 0
                ? worksheet_write(NULL, &answer.body, err)
-               : file_replace(file, answer.body.data, answer.body.len, 0600, err);
+               : worksheet_save(file, &answer.body, 0600, err);
 }
 
 /* Appends the effect of an edit to `line`. `student` is the node's response to the edit. */

@@ -4,6 +4,7 @@ from __future__ import annotations
 import csv
 import io
 import json
+import os
 import re
 import subprocess
 import time
@@ -243,3 +244,13 @@ def test_what_is_no_table_is_refused(node: Node, id: str) -> None:
     kind, body = form([("file", "grades.csv", "text/csv", b"a,b\n")])
     answer = node.request("POST", f"/evaluation/{id}/worksheet", body, {"Content-Type": kind})
     assert (answer.status, json.loads(answer.body)["code"]) == (400, "worksheet-missing")
+
+
+def test_an_output_that_is_no_regular_file_is_not_replaced(node: Node, id: str, tmp_path: Path) -> None:
+    pipe, link, target = (tmp_path / name for name in ("pipe", "link", "target"))
+    os.mkfifo(pipe)
+    link.symlink_to(target)
+    with open(os.open(pipe, os.O_RDONLY | os.O_NONBLOCK), "rb") as reader:
+        for output in pipe, link:
+            subprocess.run([PROGRAM, "export", id, "--as", "csv", "-o", output, "--node", node.address], check=True)
+        assert pipe.is_fifo() and link.is_symlink() and reader.read() == target.read_bytes() != b""
