@@ -15,8 +15,6 @@
 
 #define E5 100000
 
-#define SOURCE_USER_BITS 20 /* a source is the id of a table, followed by a hash of the user */
-
 /* Returns owned. */
 static char *make_key(const char *project, const struct criterion *criterion)
 {
@@ -294,25 +292,23 @@ static int read_row(const struct points_edit *edit, const json_t *request, struc
         return 0;
     if (!edit->is_table || !json_is_string(seen))
         return refuse(err, "seen must be an object whose only fields are points and comments");
-    const char *by = edit->by ? edit->by : "";
-    uint64_t table = seen_cell_table(row->seen_cell = json_string_value(seen));
-    row->source = table << SOURCE_USER_BITS | hash_u64(by, strlen(by)) >> (64 - SOURCE_USER_BITS);
-    return table ? 0
-                 : refuse(err, "its cell \"seen\" is not as it was exported; empty it to replace "
-                               "the stored values without a check");
+    row->source = seen_cell_table(row->seen_cell = json_string_value(seen));
+    return row->source
+               ? 0
+               : refuse(err, "its cell \"seen\" is not as it was exported; empty it to replace "
+                             "the stored values without a check");
 }
 
 /* Judges a sent value whose digest is not the stored one. A value that came from the same table is
- * no conflict. Its importer may also change it back, but in a colleague's copy of the file the
- * original value is an unedited cell. */
+ * no conflict. The exported value is always an unedited cell, because the table may be a
+ * colleague's copy of the same file. */
 static enum points_outcome judge(const struct points_edit *edit, const struct row *row,
                                  uint64_t stored_source, uint32_t stored, uint32_t seen,
                                  uint32_t sent)
 {
     if (edit->is_table && sent == seen)
-        return stored_source && stored_source == row->source ? POINTS_APPLIED : POINTS_SKIPPED;
-    bool is_same_table =
-        stored_source && stored_source >> SOURCE_USER_BITS == row->source >> SOURCE_USER_BITS;
+        return POINTS_SKIPPED;
+    bool is_same_table = stored_source && stored_source == row->source;
     return stored == seen || is_same_table ? POINTS_APPLIED : POINTS_CONFLICT;
 }
 

@@ -19,7 +19,7 @@ struct points {
     uint64_t at_ms;      /* the wall time of the last change */
     char *comment;       /* owned, or NULL; students read it */
     char *by;            /* owned; NULL for an anonymous request */
-    /* By points_field: the table and the user that the value came from; 0 if not from a table. */
+    /* By points_field: the table that the value came from; 0 if not from a table. */
     uint64_t sources[POINTS_FIELDS];
 };
 

@@ -39,7 +39,7 @@ class Marking:
         if kind == "class":
             files = zips.of_files({f"{name}/calc.py": WORK["calc.py"] for name in ("Ida", "Ole")})
             form = [("file", "class.zip", files), ("tests", "tests.zip", zips.of_files(TESTS))]
-            self.id = ask(node, STAFF, "POST", "/evaluation?wait=180", form).json()["id"]
+            self.id = ask(node, STAFF, "POST", "/evaluation?wait=180&force=1", form).json()["id"]
         else:
             course = Course.create(node, STAFF, TESTS, "Ida\nOle\n")
             for name in "Ida", "Ole":
@@ -118,7 +118,7 @@ def test_an_older_table_keeps_a_correction(school: Node, kind: str) -> None:
 
 def test_a_table_is_corrected_and_sent_again(marking: Marking) -> None:
     table, other = marking.export(), marking.export()
-    for style, token in ("3", STAFF), ("3", STAFF), ("1", COLLEAGUE), ("4", STAFF), ("2", STAFF), ("0", STAFF):
+    for style, token in ("3", STAFF), ("3", STAFF), ("1", COLLEAGUE), ("4", STAFF), ("0", STAFF):
         table["Ida"]["style"] = style
         assert marking.send(table, token)["skipped"] == [] and marking.stored("Ida")[0] == int(style)
     assert marking.send(table)["changed"] == 0
@@ -129,8 +129,8 @@ def test_a_table_is_corrected_and_sent_again(marking: Marking) -> None:
     assert marking.send(other)["changed"] == 0
 
     table["Ida"].update({"style": "2", "style comment": "Fair."})  # a colleague's copy of the file
-    for _ in range(2):
-        assert cells(marking.send(table, COLLEAGUE)["skipped"]) == [("Ida", "style", "points", 0, 2)]
+    for token in STAFF, COLLEAGUE:
+        assert cells(marking.send(table, token)["skipped"]) == [("Ida", "style", "points", 0, 2)]
     table["Ida"].update({"style": "1", "style comment": "Good."})
     assert marking.send(table)["changed"] == 1 and marking.stored("Ida")[:2] == [1, "Good."]
     marking.give("Ida", None)
