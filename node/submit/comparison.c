@@ -195,10 +195,19 @@ static void locate_tests(struct side *self, const struct side *other)
     }
 }
 
+/* Returns the name by which a test is recognised in another module. A file of doctests has one
+ * test, which is named like the file. */
+static const char *get_key(const struct test *test)
+{
+    const char *slash = strrchr(test->module, '/');
+    return strcmp(slash ? slash + 1 : test->module, test->name) == 0 ? "."
+                                                                     : strip_classes(test->name);
+}
+
 static void list_arrived(struct comparison *self)
 {
     for (size_t i = 0; i < self->now.count; i++) {
-        const char *name = strip_classes(self->now.tests[i].name);
+        const char *name = get_key(&self->now.tests[i]);
         if (self->now.tests[i].partner)
             continue;
         if (!json_object_get(self->arrived, name))
@@ -207,9 +216,9 @@ static void list_arrived(struct comparison *self)
     }
 }
 
-static struct test *get_arrived(const struct comparison *self, const char *name, size_t at)
+static struct test *get_arrived(const struct comparison *self, const char *key, size_t at)
 {
-    const json_t *index = json_array_get(json_object_get(self->arrived, strip_classes(name)), at);
+    const json_t *index = json_array_get(json_object_get(self->arrived, key), at);
     return index ? &self->now.tests[json_integer_value(index)] : NULL;
 }
 
@@ -225,7 +234,7 @@ static void pair_moved(struct comparison *self)
             struct test *other = NULL;
             if (needs_lost && test->other_module)
                 continue;
-            for (size_t i = 0; !test->partner && (other = get_arrived(self, test->name, i)); i++)
+            for (size_t i = 0; !test->partner && (other = get_arrived(self, get_key(test), i)); i++)
                 if (!other->partner && (!needs_equal || other->hiding == test->hiding)) {
                     test->partner = other;
                     other->partner = test;
@@ -295,18 +304,28 @@ static void put_change(const struct comparison *self, enum change change, struct
         opt_list_add(out, text);
 }
 
-/* A module that is gone is lost if a listed function of it is nowhere else. Generated functions
+/* A module that is gone is lost if a listed function of it is nowhere else. If another function
+ * has moved, the module was merged, and may share names with the other parts. Generated functions
  * cannot be looked for, so a module without listed ones is lost only if there is no trace of it. */
 static void list_lost(struct comparison *self)
 {
     const struct side *before = &self->before;
     owned_json *traced = json_object(); /* a set of modules */
+    owned_json *merged = json_object(); /* likewise */
+    owned_json *keys = json_object();   /* a set of the new tests */
+    for (size_t i = 0; i < self->now.count; i++)
+        json_object_set_new(keys, get_key(&self->now.tests[i]), json_true());
+    for (size_t i = 0; i < before->count; i++)
+        if (before->tests[i].partner)
+            json_object_set_new(merged, before->tests[i].module, json_true());
     for (size_t i = 0; i < before->count; i++) {
         const struct test *test = &before->tests[i];
         bool is_listed = i < before->listed_count;
+        bool is_shared =
+            json_object_get(merged, test->module) && json_object_get(keys, get_key(test));
         /* Stored tests may have neither a list nor results. */
         bool may_be_any = !*test->name && before->listed_count == 0;
-        if (is_listed && !test->other_module && !test->partner)
+        if (is_listed && !test->other_module && !test->partner && !is_shared)
             note_change(self, LOST, make_test(test->module, ""));
         if (is_listed || test->partner || guess_module(self, test) ||
             (may_be_any && json_object_size(self->arrived) > 0))

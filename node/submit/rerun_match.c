@@ -211,19 +211,34 @@ const char *rerun_find_inner(const char *folder, const struct doc_project *proje
     return NULL;
 }
 
-/* "hw3-fixed" is a version of "hw3". "ana-silva" is none of "ana", nor "team1-2" of "team1". */
+/* Returns the length of a name without an ending such as "_v2". */
+static size_t measure_stem(const char *name)
+{
+    size_t len = strlen(name), at = len;
+    while (at > 0 && isdigit((unsigned char)name[at - 1]))
+        at--;
+    return at < len && at > 2 && name[at - 1] == 'v' && strchr(" -_.", name[at - 2]) ? at - 2 : len;
+}
+
+/* "hw3-fixed" is a version of "hw3", and "hw_v2" of "hw_v1". "ana-silva" is none of "ana", nor
+ * "team1-2" of "team1". */
 static bool is_version_of(const char *name, const char *base)
 {
-    size_t len = strlen(base);
-    return len > 0 && isdigit((unsigned char)base[len - 1]) && strncmp(name, base, len) == 0 &&
-           strspn(name + len, " -_.") > 0 && !isdigit((unsigned char)name[len + 1]);
+    size_t len = measure_stem(base);
+    return len > 0 && strncmp(name, base, len) == 0 &&
+           (measure_stem(name) == len ||
+            (isdigit((unsigned char)base[len - 1]) && strspn(name + len, " -_.") > 0 &&
+             !isdigit((unsigned char)name[len + 1])));
 }
 
 bool rerun_is_same_folder(const char *a, const char *b)
 {
     owned_mem char *first = fold_name(a);
     owned_mem char *second = fold_name(b);
-    first[strcspn(first, "/")] = second[strcspn(second, "/")] = '\0';
-    return strcmp(first, second) == 0 || is_version_of(first, second) ||
-           is_version_of(second, first);
+    for (char *left = first, *right = second; left && right;) {
+        const char *one = strsep(&left, "/"), *other = strsep(&right, "/");
+        if (!is_version_of(one, other) && !is_version_of(other, one))
+            return false;
+    }
+    return true;
 }

@@ -23,8 +23,8 @@ int rerun_match(const struct doc_req *earlier, const struct doc_req *sent, const
  * NULL if nothing follows, or if a platform has named the student. */
 const char *rerun_find_inner(const char *folder, const struct doc_project *project);
 
-/* Says whether two paths begin with the same folder, ignoring letter case, or with two versions of
- * one folder. */
+/* Says whether two paths name the same folder, or one inside the other. Letter case and versions of
+ * a name do not count. */
 bool rerun_is_same_folder(const char *a, const char *b);
 
 #endif

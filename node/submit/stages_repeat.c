@@ -48,7 +48,8 @@ static const struct doc_project *find_repeated(const struct doc *doc, const stru
     for (size_t i = 0; i < sent->project_count; i++) {
         const struct doc_project *project = &sent->projects[i];
         size_t p = earlier_of[i];
-        if (p == RERUN_UNMATCHED || memcmp(&project->tree, &earlier[p].tree, sizeof project->tree))
+        if (p == RERUN_UNMATCHED ||
+            memcmp(&project->tree, &earlier[p].tree, sizeof project->tree) != 0)
             continue;
         others--;
         if (!doc_hash_is_set(&project->tree) || project->bytes == 0)

@@ -14,7 +14,7 @@ from ._python import FUNCTIONS, Entry, Suite, name_parts
 # With such code, a module may have tests whose names are in no source.
 MAKES_TESTS = re.compile(r"(?<![.\w])(setattr|globals|locals|vars|exec|scenarios)\(|\btype\([^()]*,|\bnew_class\("
                          r"|\b(metaclass|__init_subclass__|load_tests|pytest_pycollect_\w+|pytest_collect_file)\b"
-                         r"|from [\w.]*test[\w.]* import \*")
+                         r"|from (?!pytest |unittest)[\w.]*test[\w.]* import \*")
 # Matches calls of libraries that assert, but not a student's check_password() or score().
 CHECKS = re.compile(r"(^|\.)_?(assert|(raises|warns|deprecated_call|fail(If\w*|Unless\w*)?|expect|verify|set_score)$)"
                     r"|^(check|expect|pytest_check)\.|\.(should|check_returncode)\b")
@@ -109,6 +109,8 @@ def is_comparison(node: ast.AST | None) -> bool:
     """Also finds one that is combined with others, as in `a == 1 and b == 2` or `all(x > 0 for x in found)`."""
     if isinstance(node, ast.BoolOp):
         return any(map(is_comparison, node.values))
+    if isinstance(node, ast.Tuple) and node.elts:  # with a message, as after assert
+        return is_comparison(node.elts[0])
     if isinstance(node, ast.UnaryOp):
         return is_comparison(node.operand)
     if isinstance(node, ast.Call) and name_parts(node) in (["all"], ["any"]):

@@ -80,6 +80,13 @@ static void compare_members(struct holder holder, struct memberships *left,
     for (size_t m = 0; j + m < joined->count; m++)
         if (matches[m].known != PEOPLE_NONE)
             left->people[l + matches[m].known] = joined->people[j + m] = NULL;
+    /* Within one group, a student number is enough to recognise a changed name. */
+    for (; j < joined->count; j++) {
+        uint64_t number = joined->people[j] ? people_number_key(joined->people[j]->number) : 0;
+        for (size_t at = l; number && joined->people[j] && at < left->count; at++)
+            if (left->people[at] && people_number_key(left->people[at]->number) == number)
+                left->people[at] = joined->people[j] = NULL;
+    }
 }
 
 static struct people_match *match_people(const struct memberships *known,

@@ -73,7 +73,8 @@ def test_a_student_who_leaves_a_group_loses_its_link(school: Node, tmp_path: Pat
     course.get("/attempts", "Rui")
 
     said = client(course, "roster", str(roster), "--force")
-    assert "The old link of Red no longer works. Send the new one to Ana." in said and "Rui needs the link of Blue." in said
+    assert "The old link of Red no longer works. Send the new one to Ana." in said
+    assert "Rui needs the link of Blue." in said
     assert course.send("Rui", HALF).status == 401
     assert course.ask("GET", f"/evaluation/{receipt['evaluation']}", student="Rui").status == 401
     fresh = Course(school, STAFF, course.id)
@@ -89,6 +90,14 @@ def test_a_roster_that_takes_nobody_out_changes_no_link(school: Node, text: str)
     for query in ("", "?force=1"):
         assert course.ask("POST", f"{course.path}/roster{query}", [("roster", "r.csv", text)]).status == 200
         assert Course(school, STAFF, course.id).links["Ana"] == course.links["Ana"]
+
+
+def test_a_member_with_a_changed_name_keeps_the_number(school: Node) -> None:
+    before = "Name,Student number,Group\nAna Silva,7001,Red\nRui Costa,7002,Red\n"
+    course = Course.create(school, STAFF, OPEN, before, groups=True)
+    roster = [("roster", "r.csv", before.replace("Silva", "Berg"))]
+    assert course.ask("POST", course.path + "/roster", roster).status == 200
+    assert Course(school, STAFF, course.id).links["Ana Berg"] == course.links["Ana Silva"]
 
 
 def test_the_pages_ask(chromium: Browser, school: Node) -> None:

@@ -117,7 +117,15 @@ def test_a_second_late_student_in_the_same_folder(desk: Desk) -> None:
     assert desk.marks == [10, 20, 10, 10]
 
 
-@pytest.mark.parametrize("student, first, second", [("piet", "draft", "final"), ("ulla", "hw3", "hw3-fixed")])
+def test_a_second_late_student_in_a_deeper_folder(desk: Desk) -> None:
+    desk.write({"monday/extensions/week3/ulla/plot.py": GOOD, "friday/extensions/week3/veit/plot.py": HALF})
+    desk.type("run class --tests fixed")
+    desk.type("rerun ID --changed monday/extensions")
+    assert "week3/veit would replace extensions/week3/ulla" in desk.refusal("rerun ID --changed friday/extensions")
+
+
+@pytest.mark.parametrize("student, first, second", [("piet", "draft", "final"), ("ulla", "hw3", "hw3-fixed"),
+                                                    ("ulla", "hw_v1", "hw_v2")])
 def test_a_student_corrects_late_work_in_another_folder(desk: Desk, student: str, first: str, second: str) -> None:
     desk.write({f"monday/{student}/{first}/plot.py": "A = B = 0\n", f"friday/{student}/{second}/plot.py": GOOD})
     desk.type("run class --tests fixed")

@@ -16,6 +16,7 @@ A, B, IT = (f"import plot\ndef test_{name}(): assert plot.{check}\n"
             for name, check in (("a", "A == 1"), ("b", "B == 2"), ("it", "A")))
 MADE = "import plot\nfor n in 'xy': globals()['test_' + n] = lambda: None\n"
 RETURNS = "import plot\ndef test_b(): return plot.B == 2\n"
+DOCTEST = ">>> import plot\n>>> plot.A\n1\n"
 TYPO = "[points]\ntest_plot.py::test_c = 9\n"
 
 
@@ -53,6 +54,8 @@ def test_one_refusal_names_every_slip(school: Node, tmp_path: Path) -> None:
     ({"test_a.py": A, "test_b.py": B, **hide("test_b.py")}, {"test_a.py": A + B, **hide()}, "test_a.py::test_b;"),
     ({"test_all.py": A + B}, {"test_a.py": A, "test_b.py": B}, ""),
     ({"test_a.py": A, "test_b.py": B}, {"test_all.py": A + B}, ""),
+    ({"test_a.py": A + IT, "test_b.py": B + IT}, {"test_a.py": A + B + IT}, ""),
+    ({"test_a.py": A, "test_old.txt": DOCTEST}, {"test_a.py": A, "test_new.txt": DOCTEST}, ""),
     ({"test_all.py": A + B}, {"test_all.py": A}, ""),
     ({"test_a.py": A, "test_made.py": MADE}, {"test_a.py": A, "test_new.py": MADE}, ""),
     ({"test_a.py": A + MADE}, {"test_new.py": A + MADE}, ""),
@@ -60,8 +63,9 @@ def test_one_refusal_names_every_slip(school: Node, tmp_path: Path) -> None:
     ({"test_1.py": IT, "test_2.py": IT, **hide("test_1.py")}, {"test_3.py": IT, "test_4.py": IT, **hide("test_4.py")},
      ""),
     ({"test_a.py": A + B, **hide("test_a.py::typo")}, {"test_a.py": A + B + IT}, ""),
-], ids=["forgotten", "half", "namesake", "generated", "revealed", "split", "merged", "removed", "renamed generated",
-        "renamed mixed", "empty", "renamed namesakes", "mistyped line stays"])
+], ids=["forgotten", "half", "namesake", "generated", "revealed", "split", "merged", "merged namesakes",
+        "renamed doctests", "removed", "renamed generated", "renamed mixed",
+        "empty", "renamed namesakes", "mistyped line stays"])
 def test_corrected_tests(school: Node, tmp_path: Path, before: dict[str, str], now: dict[str, str], slip: str) -> None:
     desk, name = Desk(school, tmp_path, STAFF), tmp_path.name
     write(desk, before=before, now=now)

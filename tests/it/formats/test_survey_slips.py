@@ -17,6 +17,7 @@ def find_slips(tmp_path: Path, source: str, *points: str) -> str:
 
 @pytest.mark.parametrize("source", [
     "def test_x(): return mul(6, 7) == 42",
+    "def test_x(): return mul(6, 7) == 42, 'wrong'",
     "def test_x(): return check_password('a') is True and not score(1) < 2",
     "def test_x(): return all(mul(n, 1) == n for n in range(3))",
     "async def test_x():\n    with open('a') as file:\n        return 'a' in file.read()",
@@ -50,7 +51,7 @@ def test_sound_returns(tmp_path: Path, source: str) -> None:
 @pytest.mark.parametrize("line", ["test_ad", "test_a.py::test_ad", "test_a.py::TestAd::test_add", "test_ad[1]",
                                   "test_a"])
 def test_points_for_an_unknown_function(tmp_path: Path, line: str) -> None:
-    source = "from calc import *\n" + ADD + "    setattr(add, 'a', vars(add))\n"
+    source = "from calc import *\nfrom pytest import *\n" + ADD + "    setattr(add, 'a', vars(add))\n"
     assert find_slips(tmp_path, source, "test_add", line).endswith(f"nowhere in the tests: {line} (line 2)")
 
 
