@@ -116,8 +116,8 @@ class Rounds:
         self.programs = {name: Program(name, root) for name in ("generator", "reference", "tested")}
         if any(name.startswith("checker.") for name in os.listdir(root)):
             self.programs["checker"] = Program("checker", root)
-        self.input, self.expected, self.got, self.stderr, self.discarded = (
-            File(os.path.join(files_folder, name)) for name in ("input", "expected", "got", "said", "unread"))
+        self.input, self.expected, self.got, self.stderr, self.reason = (
+            File(os.path.join(files_folder, name)) for name in ("input", "expected", "got", "said", "reason"))
         self.null_fd = os.open(os.devnull, os.O_RDONLY)
         # The interpreter's own memory does not count against the limit of a Python program.
         with open("/proc/self/statm") as file:
@@ -267,12 +267,13 @@ class Rounds:
         error = None
         if "checker" in self.programs:
             files = [file.path for file in (self.input, self.got, self.expected)]
-            ended = self.run(seed, "checker", files, self.null_fd, self.discarded)
+            ended = self.run(seed, "checker", files, self.null_fd, self.reason)
             if ended.status == 0:
                 return None
             if ended.status not in (1, 2):
                 return self.make_failure(ended, "checker", seed, input=self.input.read(), expected=expected, got=got)
-            error = self.stderr.read().decode("utf-8", "backslashreplace").strip() or None
+            said = b"\n".join(file.read().strip() for file in (self.reason, self.stderr)).strip()
+            error = said.decode("utf-8", "backslashreplace") or "the checker printed no reason"
         elif got == expected or got.split() == expected.split():
             return None
         return Failure("different", "tested", seed, size, self.input.read(), expected, got, error)
