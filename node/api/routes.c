@@ -6,6 +6,7 @@
 #include "node/api/route_rows.h"
 #include "node/metrics/metrics.h"
 #include "node/report/report.h"
+#include "node/report/search.h"
 #include "node/request/lookup.h"
 #include "node/submit/stress_request.h"
 #include "node/submit/upload.h"
@@ -41,10 +42,11 @@ const struct route api_routes[] = {
     ROUTE("GET",    "/evaluation/:id/timeline",               ACCESS_MESH,    EVALUATION(timing_timeline)),
     ROUTE("GET",    "/evaluation/:id/bottleneck",             ACCESS_INSPECT, EVALUATION(timing_bottleneck)),
 
-    ROUTE("POST",   "/stress",                ACCESS_RUN,         EARLY, CALL(upload_search), BODY(STRESS_BODY_MAX)),
-    ROUTE("GET",    "/stress/:search",        ACCESS_READ_SEARCH, SEARCH(evaluation_show)),
-    ROUTE("GET",    "/stress/:search/events", ACCESS_READ_SEARCH, SEARCH(events_show)),
-    ROUTE("DELETE", "/stress/:search",        ACCESS_RUN,         CANCEL),
+    ROUTE("POST",   "/stress",                 ACCESS_RUN,         EARLY, CALL(upload_search), BODY(STRESS_BODY_MAX)),
+    ROUTE("GET",    "/stress/:search",         ACCESS_READ_SEARCH, SEARCH(evaluation_show)),
+    ROUTE("GET",    "/stress/:search/events",  ACCESS_READ_SEARCH, SEARCH(events_show)),
+    ROUTE("GET",    "/stress/:search/request", ACCESS_READ_SEARCH, SEARCH(search_show_request)),
+    ROUTE("DELETE", "/stress/:search",         ACCESS_RUN,         CANCEL),
 
     ROUTE("GET",    "/stats",          ACCESS_MESH,    FRESH(stats_show)),
     ROUTE("GET",    "/network",        ACCESS_MESH,    EARLY, CALL(network_network)),

@@ -3,10 +3,11 @@
  * first. */
 #include "node/report/search.h"
 
-#include "node/request/pending.h"
+#include "node/report/project_files.h"
 #include "node/score/disclaimers.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "runner/intake/bundle/bundle_walk.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -167,4 +168,83 @@ void search_respond(const struct request *request, const struct doc *doc)
     pending_get_blobs(&self->pending, doc->id,
                       &(struct pending_blob){found->cases, STORE_EXT_CASES, found->node}, 1,
                       on_fetched);
+}
+
+/* ---- the request ----------------------------------------------------------------------------- */
+
+struct sent {
+    struct project_files files;
+    struct doc_search search;
+    struct json_out out;
+    struct buf *source; /* of the current program; borrowed */
+};
+
+/* The file of a program is named PROGRAM.LANGUAGE (stress_bundle.h). */
+static int begin_program(void *arg, const struct tar_item *item, struct err *err)
+{
+    struct sent *self = arg;
+    const char *dot = strchr(item->path, '.');
+    if (!dot)
+        return err_set(err, ERR_CORRUPT, "a program of the stress test has no language");
+    owned_mem char *name = mem_printf("%.*s", (int)(dot - item->path), item->path);
+    json_out_key_object(&self->out, name);
+    json_out_key_str(&self->out, "language", dot + 1);
+    return 0;
+}
+
+static int take_source(void *arg, const char *bytes, size_t len, struct err *err)
+{
+    (void)err;
+    buf_append(((struct sent *)arg)->source, bytes, len);
+    return 0;
+}
+
+static int end_program(void *arg, const struct tar_item *item, struct err *err)
+{
+    struct sent *self = arg;
+    (void)item;
+    (void)err;
+    json_out_key_str(&self->out, "source", buf_str(self->source));
+    json_out_close_object(&self->out);
+    buf_clear(self->source);
+    return 0;
+}
+
+static bool send_request_in_pool(struct pending *pending)
+{
+    static const struct bundle_visitor visitor = {begin_program, take_source, end_program};
+    struct sent *self = (struct sent *)pending;
+    struct err err = ERR_INIT;
+    owned_buf text = BUF_INIT;
+    owned_buf source = BUF_INIT;
+    self->source = &source;
+    json_out_init(&self->out, &text);
+    json_out_open_object(&self->out);
+    if (bundle_walk(pending->blob_fd, &visitor, self, &err)) {
+        http_reply_problem(pending->request.x, &err);
+        return false;
+    }
+    json_out_key_uint(&self->out, "rounds", self->search.rounds);
+    json_out_key_uint(&self->out, "seed", self->search.seed);
+    json_out_key_uint(&self->out, "size", self->search.size);
+    json_out_key_uint(&self->out, "time_limit_ms", self->search.time_limit_ms);
+    json_out_key_uint(&self->out, "memory_mb", self->search.memory_mb);
+    json_out_close_object(&self->out);
+    http_reply_json(pending->request.x, 200, &text);
+    return false;
+}
+
+static void send_request(struct pending *pending)
+{
+    pending_work(pending, QUEUE_REPORTS, send_request_in_pool, NULL);
+}
+
+void search_show_request(const struct request *request, const struct doc *doc)
+{
+    static const struct pending_kind kind = {.fini = project_files_fini};
+    struct doc_project project;
+    struct sent *self = pending_new(request, &kind, sizeof *self);
+    self->search = *doc->req->search;
+    doc_project(doc, 0, &project);
+    project_files_open(&self->files, doc->id, &project, send_request);
 }

@@ -8,6 +8,9 @@
 /* Responds, after fetching the counterexample if another node has it. */
 request_doc_fn search_respond;
 
+/* GET /stress/<id>/request: responds with the programs and settings, as POST /stress takes them. */
+request_doc_fn search_show_request;
+
 /* Appends the JSON of `doc`, which must be a search. May be called from any thread. */
 void search_put(const struct store *store, struct buf *text, const struct doc *doc);
 
