@@ -82,7 +82,10 @@ export function card(node, share, runs = []) {
     share && totals(share),
     quiet(isUp(node) ? machine(node) : node.address),
     node.underreplicated &&
-      quiet(state('error', `${plural(node.underreplicated.count, 'evaluation')} with too few copies`)),
+      quiet(
+        state('error', `${plural(node.underreplicated.count, 'upload')} with too few copies`),
+        ' (evaluations, hand-ins and stress tests)',
+      ),
     node.losses && quiet(state('error', `losses: ${node.losses.count}`)),
     isUp(node) &&
       busySlots(node) > 0 &&

@@ -155,7 +155,7 @@ static void warn_of_copies(json_t *warnings, const json_t *node)
     owned_buf text = BUF_INIT;
     if (count <= 0)
         return;
-    buf_printf(&text, " has files of %" PRId64 " evaluation%s with too few copies:", count,
+    buf_printf(&text, " has files of %" PRId64 " upload%s with too few copies:", count,
                count == 1 ? "" : "s");
     for (size_t i = 0; i < json_array_size(ids); i++) {
         const char *id = json_string_value(json_array_get(ids, i));

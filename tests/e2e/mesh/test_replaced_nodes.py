@@ -170,7 +170,7 @@ def test_too_few_copies_are_shown(tmp_path: Path) -> None:
             return [line for line in json.loads(cli(node, "mesh", "--json").stdout)["warnings"] if "copies" in line]
 
         third.kill()
-        wanted = {f"node-{n} has files of 1 evaluation with too few copies: {id}" for n in (0, 1)}
+        wanted = {f"node-{n} has files of 1 upload with too few copies: {id}" for n in (0, 1)}
         mesh.wait(lambda: set(warnings(first)) == wanted, "the warnings", WAIT_S)
         assert gauge(first, "underreplicated") == 1
         mesh.start(spare)
