@@ -202,6 +202,13 @@ function chart(data, doc) {
       looks.map(({ name, text }) => make('span', {}, make('i', { className: name }), ' ', text)),
       pointed,
     ),
+    data.periods?.some(period => period.state === 'not recorded') &&
+      quiet(
+        'Not recorded: the time before ',
+        doc.takeover
+          ? [isolated(doc.takeover.to.name), ' took over as leader.']
+          : 'a new or restarted leader took over.',
+      ),
     untimed > 0 && quiet(`Not shown: ${plural(untimed, 'module')} without a start time.`),
     clocks_differ && quiet("The nodes' clocks differ, so their rows may be shifted against each other."),
     bottleneck.message && make('p', { className: 'bottleneck' }, isolated(bottleneck.message)),

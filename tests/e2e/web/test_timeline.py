@@ -165,6 +165,7 @@ def test_faults_are_visible_and_only_faults(chromium: Browser, tmp_path: pathlib
         sentence = f"{names[new]} ({new}) took over as leader from {names[first.address]} ({first.address})."
         page = watch(id)
         assert page.locator(".takeover").inner_text() == sentence
+        page.locator(".timeline").get_by_text(f"Not recorded: the time before {names[new]} took over").wait_for()
         check_accessible(page)
         shown = subprocess.check_output([PROGRAM, "show", "--node", other.address, id], env=environment(), text=True)
         assert sentence in shown.splitlines()
