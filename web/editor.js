@@ -1,8 +1,19 @@
-// The source code editor of the pages for scripts and stress tests: a text area with line numbers. The browser saves
-// its text between visits.
+// The source code editor of the pages for scripts and stress tests: a text area with line numbers. It saves its text
+// in `drafts`, by default for later visits.
 import { make } from './text.js';
 
-export function editor(name, title, sample, rows) {
+/** Indents the selected lines, or at the cursor. Only execCommand() makes an edit that the browser can undo. */
+function indent(area) {
+  const { value, selectionStart, selectionEnd } = area;
+  if (selectionStart === selectionEnd) return void document.execCommand('insertText', false, '    ');
+  const start = value.slice(0, selectionStart).lastIndexOf('\n') + 1;
+  const lines = value.slice(start, selectionEnd).replace(/^(?=.)/gm, '    ');
+  area.setSelectionRange(start, selectionEnd);
+  document.execCommand('insertText', false, lines);
+  area.setSelectionRange(start, start + lines.length);
+}
+
+export function editor(name, title, sample, rows, drafts = localStorage) {
   const area = make('textarea', {
     className: 'code',
     rows,
@@ -19,8 +30,8 @@ export function editor(name, title, sample, rows) {
       .map((_, at) => at + 1)
       .join('\n');
   };
-  set(localStorage[area.id] ?? sample);
-  area.oninput = () => set((localStorage[area.id] = area.value));
+  set(drafts[area.id] ?? sample);
+  area.oninput = () => set((drafts[area.id] = area.value));
   area.onscroll = () => {
     numbers.scrollTop = area.scrollTop;
   };
@@ -28,8 +39,7 @@ export function editor(name, title, sample, rows) {
     // Escape, and then Tab, leaves it
     if (event.key !== 'Tab' || event.shiftKey || area.leaving) return void (area.leaving = event.key === 'Escape');
     event.preventDefault();
-    area.setRangeText('    ', area.selectionStart, area.selectionEnd, 'end');
-    area.oninput();
+    indent(area);
   };
   return {
     area,

@@ -1,4 +1,5 @@
-// The page on which a user writes a Python script, runs it in a node's sandbox and reads its output.
+// The page on which a user writes a Python script, runs it in a node's sandbox and reads its output. The node
+// stores no result, so the tab's history entry keeps it, which has more room than sessionStorage.
 import { duration, fill, make, pre, quiet, state, warningsOf } from './text.js';
 import { ask } from './data.js';
 import { Form, formData } from './form.js';
@@ -9,10 +10,7 @@ export function scripts(main) {
   const code = editor('script', 'Python', 'print("Hello from the mesh")\n', 14);
   const stdin = editor('stdin', 'Input', '', 3);
   const result = make('div', { className: 'result', ariaLive: 'polite' });
-  const form = new Form('Script', [code.element, stdin.element], 'Run', async () => {
-    fill(result);
-    const body = formData({ file: new File([code.area.value], 'script.py'), stdin: stdin.area.value });
-    const response = await ask('/execute', { method: 'POST', body });
+  function show(response) {
     const { outcome, time, exit_code, output, error, files } = response;
     fill(
       result,
@@ -37,7 +35,16 @@ export function scripts(main) {
         ),
       ),
     );
+  }
+  const form = new Form('Script', [code.element, stdin.element], 'Run', async () => {
+    fill(result);
+    history.replaceState(null, '');
+    const body = formData({ file: new File([code.area.value], 'script.py'), stdin: stdin.area.value });
+    const response = await ask('/execute', { method: 'POST', body });
+    show(response);
+    history.replaceState(response, '');
   });
+  if (history.state) show(history.state);
   fill(
     main,
     make('h1', {}, 'Run a script'),
