@@ -1,13 +1,13 @@
 // The source viewer in a project's results. It shows the project's files with line numbers, and highlights the lines at
-// which tests failed. Each file can be downloaded.
+// which tests failed. It shows pictures too, a PDF opens in its own tab, and each file can be downloaded.
 import { button, fill, isolated, make, plural, quiet, size } from './text.js';
 import { ask, latest } from './data.js';
 import { explain } from './form.js';
 import { colouredLines } from './colours.js';
-import { isNotebook, notebookCells } from './notebook.js';
+import { isNotebook, notebookCells, picture, pictureType } from './notebook.js';
 
 const REMARKS_MAX = 3; // below one line
-const NOTEBOOK_MAX_BYTES = 50e6; // pictures make a notebook much larger than its text
+const WHOLE_MAX_BYTES = 50e6; // of a picture or a notebook
 
 const remarks = marks =>
   [
@@ -106,9 +106,9 @@ export class Code {
     return this.base + '/' + path.split('/').map(encodeURIComponent).join('/');
   }
 
-  /** Resolves to a whole file as a Blob, whose type no browser renders. */
-  fetchWhole(path) {
-    return ask(this.urlOf(path) + '?download=1', { asFile: true });
+  /** Resolves to a whole file as a Blob. No browser renders the default type. */
+  async fetchWhole(path, type = 'application/octet-stream') {
+    return new Blob([await ask(this.urlOf(path) + '?download=1', { asFile: true })], { type });
   }
 
   /** Saves the shown file. A plain link would lack the token of a student's personal link. */
@@ -124,15 +124,43 @@ export class Code {
     }
   }
 
+  /** With this type, a browser never takes the file for HTML. Its URL stays valid, for saving from the tab. */
+  async openPdf(path) {
+    const tab = window.open(); // after the request, it would be blocked as a pop-up
+    fill(this.problem);
+    try {
+      tab.opener = null;
+      tab.location = URL.createObjectURL(await this.fetchWhole(path, 'application/pdf'));
+    } catch (error) {
+      tab?.close();
+      fill(this.problem, tab ? explain(error) : 'The browser has blocked the new tab.');
+    }
+  }
+
+  /** Resolves to an element, or to null if the file is not the picture that its name promises. */
+  async picture(path) {
+    const reader = new FileReader();
+    reader.readAsDataURL(await this.fetchWhole(path, pictureType(path)));
+    await new Promise(onloadend => void Object.assign(reader, { onloadend }));
+    const image = picture(reader.result, path);
+    return new Promise(resolve => {
+      Object.assign(image, { onload: () => resolve(image), onerror: () => resolve(null) });
+    });
+  }
+
   async read(path) {
     const file = await ask(this.urlOf(path));
     const { text, bytes, truncated, note } = file;
+    const hasContent = bytes > 0 && !this.files.find(one => one.path === path)?.link;
+    if (hasContent && /\.pdf$/i.test(path)) return button('Open the PDF in a new tab', () => this.openPdf(path));
+    const image = hasContent && pictureType(path) && bytes <= WHOLE_MAX_BYTES && (await this.picture(path));
+    if (image) return [image, text && (await this.lines(path, file))];
     if (!text)
       return quiet(
         note ? isolated(note) : text === null ? `This is not a text file (${size(bytes)}).` : 'This file is empty.',
       );
     if (!isNotebook(path)) return this.lines(path, file);
-    if (bytes > NOTEBOOK_MAX_BYTES)
+    if (bytes > WHOLE_MAX_BYTES)
       return [quiet('This notebook is too large to be shown as cells.'), await this.lines(path, file)];
     const cells = await notebookCells(truncated ? await (await this.fetchWhole(path)).text() : text);
     return cells

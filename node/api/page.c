@@ -32,11 +32,11 @@ struct pages {
 };
 
 /* The Content-Security-Policy keeps untrusted text, such as a test's output, from becoming markup
- * or a script. */
+ * or a script. Submitted pictures are data URLs in <img>, where even SVG runs and loads nothing. */
 static const char security_policy[] =
-    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
-    "form-action 'self'; base-uri 'none'; frame-ancestors 'none'; require-trusted-types-for "
-    "'script'; trusted-types 'none'";
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
+    "connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'; "
+    "require-trusted-types-for 'script'; trusted-types 'none'";
 
 static const char *content_type_of(const char *name)
 {

@@ -117,7 +117,7 @@ def test_the_viewer_with_the_keyboard(chromium: Browser, course: Course) -> None
     page = chromium.open(f"http://{course.node.address}/hand-in#{course.links['Eva']}")
     page.get_by_role("group", name="code/calc.py").wait_for()
     press(page, f"{HOSTILE}.pdf")
-    page.get_by_text("%PDF").wait_for()
+    page.get_by_text("Open the PDF").wait_for()
     page = chromium.open(f"http://{course.node.address}/hand-in#{course.links['Ana']}")
     page.get_by_role("group", name="calc.py").wait_for()
     for path in ("data/all.bin", "page #1 é.html"):
@@ -129,11 +129,10 @@ def test_the_viewer_with_the_keyboard(chromium: Browser, course: Course) -> None
     tab_to("hw.ipynb")
     page.get_by_text("Cell 3, code").wait_for()
     assert page.locator(".line").all_text_contents() == [f"# Title {HOSTILE}", "import os", "plot()", "last()"]
-    assert page.locator(".cell-output").all_text_contents() == [
-        f"one\ntwo\n[image/png is only in the download]\n[text/html is only in the download]\nKeyError: {HOSTILE}",
-        "x" * 5000]
+    assert page.locator(".cell-output > div").all_text_contents() == [
+        "one\ntwo", "[text/html is only in the download]", f"KeyError: {HOSTILE}", "x" * 5000]
     page.get_by_text("The rest of this output is only in the download.").wait_for()
-    assert page.locator("main img").count() == 0
+    assert [image.get_attribute("src")[:15] for image in page.locator("main img").all()] == ["data:image/png;"]
     check_accessible(page, ("light", "dark"))
     press(page, "merged.ipynb")
     page.get_by_text("This file is not a valid notebook.").wait_for()
