@@ -1,24 +1,43 @@
-// Shows the earlier runs of a project, and how a failed repository differs from its last pass.
-import { address, folded, isolated, joined, link, make, moment, quiet, shownMark, table } from './text.js';
+// Shows the earlier runs of a project, what has changed since the last one, and how a failed repository differs from
+// its last pass.
+import {
+  address,
+  counted,
+  folded,
+  isIncomplete,
+  isolated,
+  joined,
+  link,
+  make,
+  moment,
+  quiet,
+  shownMark,
+  table,
+  view,
+} from './text.js';
 import { ask, earlier } from './data.js';
+import { projectCompared } from './compare.js';
+import { explain } from './form.js';
 import { isSuite, verdict } from './overview.js';
 import { isSameRepository, shortCommit } from './repository.js';
 
-/** The project's marks in earlier runs of the same name. Forks share the name of their project. */
+/** The earlier runs of the same name, and the project's marks in them. Forks share the name of their project. */
 async function earlierMarks(doc, name) {
-  const runs = await Promise.all(
+  const all = await Promise.all(
     (await earlier(doc)).map(({ id }) => ask(address('evaluation', id) + '?' + new URLSearchParams({ project: name }))),
   );
   const { git } = doc.projects[name];
+  const runs = all.filter(run => run.projects[name] && isSameRepository(run.projects[name].git, git));
   const marks = runs
-    .filter(run => run.projects[name] && isSameRepository(run.projects[name].git, git))
+    .filter(run => counted(run.projects[name]) !== null || isIncomplete(run.projects[name]))
     .map(run =>
       make('a', { href: address('run', run.id, name), title: moment(run.submitted_at) }, shownMark(run.projects[name])),
     );
-  return (
+  return [
+    runs,
     marks.length > 0 &&
-    quiet(`Marks in earlier evaluations of this ${git ? 'repository' : 'name'}: `, joined(marks, ', '))
-  );
+      quiet(`Marks in earlier evaluations of this ${git ? 'repository' : 'name'}: `, joined(marks, ', ')),
+  ];
 }
 
 const linkTo = run => link(address('run', run.id, run.project), moment(run.submitted_at));
@@ -67,8 +86,19 @@ const repositoryHistory = ({ runs, last_pass, changes, packages_compared }) => [
     ),
 ];
 
-/** Resolves to the elements. */
+async function past(doc, name) {
+  const own = doc.projects[name];
+  const [runs, parts] =
+    isSuite(doc) && own.git
+      ? await ask(address('evaluation', doc.id, 'history', name)).then(all => [all.runs, repositoryHistory(all)])
+      : await earlierMarks(doc, name);
+  const done = runs.filter(run => run.status === 'done' && run.verdict !== 'cancelled');
+  const last = view.get('with')
+    ? { id: view.get('with') }
+    : (done.find(run => run.git?.branch === own.git?.branch) ?? done[0]);
+  return [last && own.status === 'done' && (await projectCompared(doc.id, name, last)), parts];
+}
+
+/** Resolves to the elements. An earlier run may be deleted at any time, which must not replace the page. */
 export const history = (doc, name) =>
-  isSuite(doc) && doc.projects[name].git
-    ? ask(address('evaluation', doc.id, 'history', name)).then(repositoryHistory)
-    : earlierMarks(doc, name);
+  past(doc, name).catch(error => quiet('The earlier runs could not be loaded: ', explain(error)));

@@ -13,6 +13,7 @@ import {
   make,
   moment,
   plain,
+  plural,
   points,
   quiet,
   shownMark,
@@ -63,6 +64,16 @@ function lookFor(doc, wanted, label) {
   ];
 }
 
+// A test function that could not be collected is one error, but the class's table has one for each of its parameters.
+async function countsAsInTable(id, name, own) {
+  const { tests, projects } = await ask(address('evaluation', id, 'matrix'));
+  const errors = tests.filter((_, at) => projects[name][at] === 'E');
+  const functions = plural(new Set(errors.map(test => test.replace(/(::.*?)\[.*/s, '$1'))).size, 'test function');
+  return errors.length > own.errors
+    ? joined([counts({ ...own, errors: 0 }), `${errors.length} errors in ${functions}`])
+    : counts(own);
+}
+
 export function project(main, id, name) {
   const title = make('h1');
   const about = make('p', { className: 'big' });
@@ -70,6 +81,8 @@ export function project(main, id, name) {
   const tested = make('p', { className: 'quiet tested' });
   const past = make('div', { className: 'history' });
   const showPast = latest(parts => fill(past, parts));
+  const tally = make('span');
+  const showTally = latest(parts => fill(tally, parts));
   const adjusted = make('div');
   const others = make('nav', { ariaLabel: 'Projects', className: 'others' });
   const [warnings, warn] = warningBox();
@@ -124,7 +137,7 @@ export function project(main, id, name) {
     if (!grading.isConnected) fill(actions, menu('Marks and feedback', [grading]));
   }
 
-  let source;
+  let source, tallied;
   function show(doc) {
     const own = doc.projects[name];
     const label = labels(doc.projects);
@@ -159,6 +172,10 @@ export function project(main, id, name) {
         ['› ', names[at + 1]],
       ].map(([sign, other]) => other && link(address('run', id, other), sign, isolated(label(other)))),
     );
+    if (tallied !== (tallied = counts(own) + doc.status)) {
+      showTally(counts(own));
+      if (own.errors && !isSuite(doc)) showTally(countsAsInTable(id, name, own).catch(() => counts(own)));
+    }
     const markText = (own.tests_only ? "tests' mark " : '') + shownMark(own, doc._run_info.scale);
     fill(
       about,
@@ -173,7 +190,7 @@ export function project(main, id, name) {
               doc.attention && (isWholeRun || withheld) && verdict(doc),
               make('b', {}, markText),
               own.status !== 'done' && state(own.status),
-              counts(own),
+              counts(own) && tally,
             ]),
         'earned' in own && [own.criteria && 'tests: ', points(own)],
         own.late && 'late',
@@ -185,7 +202,8 @@ export function project(main, id, name) {
     fill(why, !all.some(one => one.why === reason) && reason && withFields(reason.replace(ADVICE, '')));
     offerGrading(doc);
     // A repository's folder is known only after the clone, and its last pass matters only after a failure.
-    if (source !== (source = own.source + own.verdict) && !doc.assignment) showPast(history(doc, name));
+    if (source !== (source = [own.source, own.verdict, own.status, doc.status].join()) && !doc.assignment)
+      showPast(history(doc, name));
     if (!body.isConnected) main.append(...(finished(doc) ? [body, times] : [times, body]));
     if (own.failed + own.errors > 0 && times.nextSibling === body) body.after(times);
     if (names.length === 1) showTimes(doc);

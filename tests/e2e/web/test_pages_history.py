@@ -56,8 +56,8 @@ def test_earlier_marks_and_what_has_changed(chromium: Browser, node: Node, runs:
     assert (earlier.inner_text(), earlier.get_attribute("href")) == ("20.00", f"/run/{first}/Ana%20Silva")
     page.goto(f"http://{node.address}/run/{second}?with={first}")
     page.get_by_text("3 projects changed since").wait_for()
-    rows = [row.split("\t") for row in page.locator(".box tbody tr").all_inner_texts()]
-    assert rows == [[name, calculators.MARKS[name], mark, "", "div"] for name, mark in
+    rows = [row.locator("th, td").all_text_contents() for row in page.locator(".box tbody tr").all()]
+    assert rows == [[name, calculators.MARKS[name], mark, "Fail now: div"] for name, mark in
                     (("Ana Silva", "16.67"), ("Inês Reis", "10.00"), ("Rui Costa", "10.00"))]
     page.get_by_label("Compare with").select_option(label="nothing")
     page.get_by_text("3 projects changed since").wait_for(state="hidden")
