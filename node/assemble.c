@@ -616,7 +616,8 @@ int node_assemble(struct node *self, struct err *err)
         return err->code;
     owned_mem char *operator_file = mem_printf("%s/operator.token", self->options.data);
     const struct keys *mesh_keys = self->options.key_file ? host_secrets(self->host).keys : NULL;
-    self->auth = auth_new(self->options.token_file, operator_file, mesh_keys, err);
+    struct store *log_outs = self->options.worker ? NULL : self->store; /* a worker gets none */
+    self->auth = auth_new(self->options.token_file, operator_file, mesh_keys, log_outs, err);
     if (!self->auth || open_space(self, err))
         return err->code;
     open_parcels(self);

@@ -2,6 +2,7 @@
  * a browser's session cookie for either, and finally as an account's signed login ticket. */
 #include "node/request/auth.h"
 
+#include "node/store/store.h"
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
@@ -11,6 +12,7 @@
 #include "proto/base/token_line.h"
 #include "proto/base/tokens.h"
 
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -35,6 +37,7 @@ struct auth {
     struct tokens users;
     struct tokens operators;
     struct accounts *accounts;
+    struct store *store;
     struct keys keys; /* the mesh's keys, if any, and then one from the operator's token */
 };
 
@@ -98,7 +101,7 @@ static int make_operator_token(const char *path, struct err *err)
 }
 
 struct auth *auth_new(const char *token_file, const char *operator_file,
-                      const struct keys *mesh_keys, struct err *err)
+                      const struct keys *mesh_keys, struct store *store, struct err *err)
 {
     struct auth *self = mem_new(sizeof *self);
     if ((token_file && tokens_read(token_file, add_token, &self->users, err)) ||
@@ -110,6 +113,7 @@ struct auth *auth_new(const char *token_file, const char *operator_file,
     for (size_t i = 0; i < self->operators.count; i++)
         memcpy(self->operators.list[i].viewer.name, "operator", sizeof "operator");
     self->accounts = accounts_new();
+    self->store = store;
     struct key local = {0};
     memcpy(local.bytes, self->operators.list[0].hash.bytes, KEYS_BYTES);
     if (mesh_keys)
@@ -152,26 +156,67 @@ static const struct token *find_token(const struct tokens *self, const char *tok
     return find_hash(self, &hash);
 }
 
+static char *log_out_key(uint64_t user, const struct session *session, char out[SESSION_MAX])
+{
+    snprintf(out, SESSION_MAX, "log-out/%" PRIu64 "/%" PRIu32, user, session->slot);
+    return out;
+}
+
+/* Returns whether `text` is a session of `user` with the token `hash` that has not ended. */
+static bool is_live(const struct auth *self, const char *text, const struct hash *hash,
+                    uint64_t user)
+{
+    struct session session;
+    char key[SESSION_MAX];
+    if (!self->store || !session_read(&session, text) ||
+        !session_is_valid_for(text, hash, clock_wall_ms() / 1000))
+        return false;
+    const struct doc *doc = store_find(self->store, SESSION_LOG_OUTS, NULL);
+    const struct doc_fact *fact = doc ? doc_fact(doc, log_out_key(user, &session, key)) : NULL;
+    return !fact || fact->rev < session.until_s;
+}
+
 /* Returns the token that a session stands for; NULL for none. */
 static const struct token *find_session(const struct auth *self, const char *session)
 {
     const struct tokens *const lists[] = {&self->users, &self->operators};
-    uint64_t now_s = clock_wall_ms() / 1000;
     for (size_t i = 0; i < countof(lists); i++)
         for (size_t j = 0; j < lists[i]->count; j++)
-            if (session_is_valid_for(session, &lists[i]->list[j].hash, now_s))
+            if (is_live(self, session, &lists[i]->list[j].hash, lists[i]->list[j].viewer.id))
                 return &lists[i]->list[j];
     return NULL;
 }
 
+/* Writes the ticket that an account's session stands for, and returns its hash. */
+static struct hash write_ticket(const struct session *session, const struct key *key,
+                                char out[TICKET_TEXT])
+{
+    struct keys keys = {0};
+    keys_append(&keys, key);
+    ticket_write(&(struct ticket){.account = session->account, .epoch = session->epoch}, &keys,
+                 out);
+    keys_wipe(&keys);
+    return hash_token(out);
+}
+
 /* Returns the bearer token, or else the session cookie, or NULL. The cookie of a cross-origin
- * request is ignored. */
-static const char *find_credential(const struct http_exchange *x, char cookie[SESSION_MAX])
+ * request is ignored. The session of an account is replaced by its ticket. */
+static const char *find_credential(const struct auth *self, const struct http_exchange *x,
+                                   char cookie[SESSION_MAX])
 {
     const char *token = http_bearer(x);
-    if (token || http_is_cross_origin(x))
+    struct session session;
+    if (token || http_is_cross_origin(x) || !session_find(http_header(x, "Cookie"), cookie))
         return token;
-    return session_find(http_header(x, "Cookie"), cookie) ? cookie : NULL;
+    if (!session_read(&session, cookie) || !session.account || session.account > ID_EVAL_MAX)
+        return cookie;
+    for (size_t i = 0; i < self->keys.count; i++) {
+        char ticket[TICKET_TEXT];
+        struct hash hash = write_ticket(&session, &self->keys.key[i], ticket);
+        if (is_live(self, cookie, &hash, session.account))
+            return memcpy(cookie, ticket, sizeof ticket);
+    }
+    return cookie;
 }
 
 static enum accounts_verdict verify_ticket(const struct auth *self, const char *token,
@@ -183,7 +228,7 @@ static enum accounts_verdict verify_ticket(const struct auth *self, const char *
 const struct accounts_row *auth_account(const struct auth *self, const struct http_exchange *x)
 {
     char cookie[SESSION_MAX];
-    const char *token = find_credential(x, cookie);
+    const char *token = find_credential(self, x, cookie);
     const struct accounts_row *row = NULL;
     return token && ticket_is_well_formed(token) &&
                    verify_ticket(self, token, &row) == ACCOUNTS_GOOD
@@ -207,7 +252,7 @@ static struct viewer account_viewer(const struct auth *self, const char *ticket)
 struct viewer auth_viewer(const struct auth *self, const struct http_exchange *x)
 {
     char cookie[SESSION_MAX];
-    const char *text = find_credential(x, cookie);
+    const char *text = find_credential(self, x, cookie);
     const struct token *operator_token = text ? find_token(&self->operators, text) : NULL;
     const struct token *token = operator_token;
     struct viewer viewer = {.kind = text ? VIEWER_UNKNOWN_TOKEN : VIEWER_ANONYMOUS,
@@ -230,13 +275,35 @@ int auth_log_in(const struct auth *self, const char *token, char out[SESSION_MAX
 {
     const struct accounts_row *row;
     struct hash hash = hash_token(token);
-    if (find_hash(&self->users, &hash) || find_hash(&self->operators, &hash))
-        session_write(&hash, clock_wall_ms() / 1000 + SESSION_S, out);
-    else if (ticket_is_well_formed(token) && verify_ticket(self, token, &row) == ACCOUNTS_GOOD)
-        snprintf(out, SESSION_MAX, "%s", token);
-    else
-        return err_set(err, ERR_UNAUTHORIZED, "this node does not know the token");
+    struct session session = {.until_s = clock_wall_ms() / 1000 + SESSION_S,
+                              .slot = randombytes_uniform(SESSION_SLOTS)};
+    if (!find_hash(&self->users, &hash) && !find_hash(&self->operators, &hash)) {
+        struct ticket ticket;
+        char text[TICKET_TEXT];
+        if (!ticket_read(&ticket, &self->keys, token) ||
+            verify_ticket(self, token, &row) != ACCOUNTS_GOOD)
+            return err_set(err, ERR_UNAUTHORIZED, "this node does not know the token");
+        if (ticket.expires_s && ticket.expires_s < session.until_s)
+            session.until_s = ticket.expires_s;
+        session.account = ticket.account;
+        session.epoch = ticket.epoch;
+        hash = write_ticket(&session, &self->keys.key[0], text);
+    }
+    session_write(&session, &hash, out);
     return 0;
+}
+
+struct doc_fact auth_log_out(const struct auth *self, const struct http_exchange *x,
+                             char key[SESSION_MAX])
+{
+    char cookie[SESSION_MAX];
+    struct session session;
+    const struct viewer viewer = auth_viewer(self, x);
+    if (!viewer.id || viewer.has_bearer || !session_find(http_header(x, "Cookie"), cookie) ||
+        !session_read(&session, cookie))
+        return (struct doc_fact){0};
+    return (struct doc_fact){
+        .key = log_out_key(viewer.id, &session, key), .rev = session.until_s, .value = ""};
 }
 
 int auth_begin_call(const struct auth *self, const struct http_exchange *x, uint64_t *account,
@@ -264,7 +331,8 @@ void auth_user(const struct auth *self, const struct http_exchange *x, bool has_
 {
     const struct accounts_row *row = auth_account(self, x);
     char cookie[SESSION_MAX];
-    const char *token = self->users.count > 0 || has_app_token ? find_credential(x, cookie) : NULL;
+    const char *token =
+        self->users.count > 0 || has_app_token ? find_credential(self, x, cookie) : NULL;
     const struct token *session = token ? find_session(self, token) : NULL;
     out[0] = '\0';
     if (!row && !token)

@@ -16,14 +16,16 @@
 #include "proto/base/hash.h"
 
 struct auth;
+struct store;
 
 /* Reads the users' tokens (proto/base/token_line.h has the format). NULL: no file. Reads
  * the operator's token from `operator_file`, which is made (0600) where it is absent. Copies
- * `mesh_keys`, which is NULL without a key file. Returns owned. Errors: those of tokens_read();
- * ERR_INVALID for a token shorter than 16 characters, an invalid line, and a token that is listed
- * twice with different fields. */
+ * `mesh_keys`, which is NULL without a key file. Borrows `store`, which has the log-outs; with
+ * NULL, no session is valid. Returns owned. Errors: those of tokens_read(); ERR_INVALID for a token
+ * shorter than 16 characters, an invalid line, and a token that is listed twice with different
+ * fields. */
 struct auth *auth_new(const char *token_file, const char *operator_file,
-                      const struct keys *mesh_keys, struct err *err);
+                      const struct keys *mesh_keys, struct store *store, struct err *err);
 void auth_free(struct auth *self);
 
 /* Identifies the sender by the Authorization header, or else by the cookie. */
@@ -33,6 +35,11 @@ struct viewer auth_viewer(const struct auth *self, const struct http_exchange *x
  * operator rights. Errors: ERR_UNAUTHORIZED. */
 int auth_log_in(const struct auth *self, const char *token, char out[SESSION_MAX],
                 struct err *err) ERR_CHECKED;
+
+/* Returns the fact of SESSION_LOG_OUTS that ends the sender's session, with its key in `key`. Its
+ * revision is 0 if the sender has no valid session. */
+struct doc_fact auth_log_out(const struct auth *self, const struct http_exchange *x,
+                             char key[SESSION_MAX]);
 
 /* Whether the node has no token file, so that everybody is staff. */
 bool auth_is_open(const struct auth *self);

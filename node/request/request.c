@@ -80,8 +80,12 @@ static bool needs_documents(const struct backend *backend, const struct http_exc
 {
     if (route_of(x)->gate != GATE_ACCOUNTS)
         return route_of(x)->gate == GATE_ALL;
-    enum viewer_kind kind = viewer_of(backend, x).kind;
-    return kind == VIEWER_ACCOUNT || kind == VIEWER_BAD_TICKET;
+    const struct viewer viewer = viewer_of(backend, x);
+    enum access_action action = route_of(x)->action;
+    /* A session may have ended meanwhile. Its page about the mesh must work nevertheless. */
+    if (viewer.kind == VIEWER_TOKEN && !viewer.has_bearer)
+        return action == ACCESS_SUBMIT || action == ACCESS_RUN;
+    return viewer.kind == VIEWER_ACCOUNT || viewer.kind == VIEWER_BAD_TICKET;
 }
 
 static bool needs_peers(const struct backend *backend, const struct http_exchange *x)

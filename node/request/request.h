@@ -31,7 +31,7 @@ typedef void request_doc_fn(const struct request *request, const struct doc *doc
  * its peers. */
 enum route_gate {
     GATE_ALL,      /* all, because the response depends on documents */
-    GATE_ACCOUNTS, /* requests from accounts, whose scopes and revocations are documents */
+    GATE_ACCOUNTS, /* accounts, and new work from browsers: revocations are documents */
     GATE_NONE,
 };
 

@@ -3,32 +3,36 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#define DIGITS 12 /* hex digits of the expiry time, which precede the MAC */
+#define DIGITS 37 /* of the fields, which precede the MAC */
 
-char *session_write(const struct hash *token, uint64_t until_s, char out[SESSION_MAX])
+char *session_write(const struct session *self, const struct hash *token, char out[SESSION_MAX])
 {
     struct hash mac;
     char hex[HASH_HEX];
-    snprintf(out, SESSION_MAX, "%0*" PRIx64, DIGITS, until_s);
+    snprintf(out, SESSION_MAX, "%012" PRIx64 "%03" PRIx32 "%014" PRIx64 "%08" PRIx32, self->until_s,
+             self->slot, self->account, self->epoch);
     crypto_generichash(mac.bytes, sizeof mac.bytes, (const unsigned char *)out, DIGITS,
                        token->bytes, sizeof token->bytes);
     snprintf(out + DIGITS, SESSION_MAX - DIGITS, "%s", hash_hex(&mac, hex));
     return out;
 }
 
+bool session_read(struct session *self, const char *text)
+{
+    size_t len = strspn(text, "0123456789abcdef");
+    return len == DIGITS + HASH_HEX - 1 && !text[len] &&
+           sscanf(text, "%12" SCNx64 "%3" SCNx32 "%14" SCNx64 "%8" SCNx32, &self->until_s,
+                  &self->slot, &self->account, &self->epoch) == 4;
+}
+
 bool session_is_valid_for(const char *text, const struct hash *token, uint64_t now_s)
 {
-    char time[DIGITS + 1] = "";
+    struct session session;
     char expected[SESSION_MAX];
-    if (strlen(text) != DIGITS + HASH_HEX - 1)
-        return false;
-    memcpy(time, text, DIGITS);
-    uint64_t until_s = strtoull(time, NULL, 16); /* malformed digits fail the comparison below */
-    session_write(token, until_s, expected);
-    return sodium_memcmp(text, expected, DIGITS + HASH_HEX - 1) == 0 && until_s > now_s;
+    return session_read(&session, text) && session.until_s > now_s &&
+           sodium_memcmp(text, session_write(&session, token, expected), strlen(text)) == 0;
 }
 
 bool session_find(const char *header, char out[SESSION_MAX])

@@ -3,7 +3,7 @@
 #include "node/apps/accounts/handlers.h"
 #include "node/apps/accounts/room.h"
 #include "node/request/auth.h"
-#include "node/request/request.h"
+#include "node/request/pending.h"
 #include "node/request/session.h"
 
 #include "proto/base/json.h"
@@ -41,10 +41,32 @@ void sign_in(struct http_exchange *x, void *arg)
         set_cookie(x, session, SESSION_S);
 }
 
+/* The browser forgets its cookie even if the log-out could not be stored. */
+static void on_logged_out(void *arg, const struct err *err, const char *note)
+{
+    struct http_exchange *x = pending_end(arg).x;
+    (void)note;
+    if (err) {
+        http_set_header(x, "Set-Cookie", SESSION_COOKIE "=; Path=/; Max-Age=0");
+        http_reply_problem(x, err);
+    } else {
+        set_cookie(x, "", 0);
+    }
+}
+
 void sign_out(struct http_exchange *x, void *arg)
 {
-    (void)arg;
-    set_cookie(x, "", 0);
+    static const struct pending_kind kind;
+    const struct request request = request_of(arg, x);
+    char key[SESSION_MAX];
+    const struct doc_fact fact = auth_log_out(request.backend->config.auth, x, key);
+    const struct mesh_edit edit = {
+        .deltas = {{.id = SESSION_LOG_OUTS, .facts = &fact, .fact_count = 1}}, .is_removal = true};
+    if (fact.rev)
+        host_edit(request.backend->config.host, &edit, on_logged_out,
+                  pending_new(&request, &kind, sizeof(struct pending)));
+    else
+        set_cookie(x, "", 0);
 }
 
 static void put_rights(struct json_out *out, const struct request *request)

@@ -17,7 +17,8 @@ static void test_only_its_token_and_only_for_a_time(void **state)
     char text[SESSION_MAX];
     struct hash token = hash_of("one", 3);
     struct hash other = hash_of("two", 3);
-    session_write(&token, UNTIL_S, text);
+    session_write(&(struct session){.until_s = UNTIL_S, .slot = 4095, .account = 7, .epoch = 9},
+                  &token, text);
     assert_true(session_is_valid_for(text, &token, UNTIL_S - 1));
     assert_false(session_is_valid_for(text, &token, UNTIL_S));
     assert_false(session_is_valid_for(text, &other, UNTIL_S - 1));
