@@ -80,7 +80,9 @@ async function exchange(path, { method = 'GET', json, body, headers = {}, asFile
   const last = method === 'GET' ? known.get(path) : undefined;
   if (json !== undefined) [body, headers] = [JSON.stringify(json), { 'Content-Type': 'application/json', ...headers }];
   if (last) headers = { 'If-None-Match': last.tag, ...headers };
-  const answer = await fetch(path, { method, body, headers: { ...bearer, ...headers }, cache: 'no-store' });
+  const answer = await fetch(path, { method, body, headers: { ...bearer, ...headers }, cache: 'no-store' }).catch(
+    cause => Promise.reject(new TypeError('The node cannot be reached. Check your connection.', { cause })),
+  );
   noteStale(answer);
   if (answer.status === 304) return last.value;
   if (answer.status === 401 && !once && !bearer && (await logIn()))
