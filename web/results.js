@@ -110,7 +110,7 @@ const cut = items => items.length === TESTS_MAX && quiet(`Only the first ${TESTS
 /** Whether the reader may not see all of some module. Its visible tests are then missing from the project's counts. */
 export const hasHidden = (doc, name) => Object.values(doc.module_results?.[name] ?? {}).some(module => module.hidden);
 
-/** Returns the element, and a function that takes each new document of the evaluation. */
+/** Returns the element, a function that takes each new document, and one that rereads the feedback. */
 export function results(id, name, { chosen, isStudent } = {}) {
   const names = Promise.resolve(!isStudent && may('evaluate', 'read') && askNames());
   const base = address('evaluation', id);
@@ -261,5 +261,6 @@ export function results(id, name, { chosen, isStudent } = {}) {
         askShown(Object.keys(counted).filter(outcome => mayHaveMore || counted[outcome])).catch(error => ({ error })),
       );
     },
+    feedback.ontoggle,
   ];
 }
