@@ -34,9 +34,11 @@ import { commands } from './staff.js';
 import { manageStudent } from './student.js';
 
 const ROWS_MAX = 200; // until the user asks for all
-// With criteria, `previous_mark` is a total, and an attempt's mark is not.
+// With criteria, `previous_mark` is a total, and an attempt's mark is not. An attempt that came after the new tests has
+// no earlier mark.
 const hasChanged = student =>
   student.counted?.status === 'marked' &&
+  student.counted.previous_evaluation !== null &&
   student.previous_mark !== null &&
   (student.criteria
     ? !student.adjusted && student.previous_mark !== student.mark
@@ -55,12 +57,19 @@ const visibilities = {
   published: 'everything, after publishing',
 };
 
-function remarks(student, time) {
+/** Under the current rules, an extension only postpones the times of the class. */
+const isExtended = ({ deadline }, it) =>
+  it.attempt_rules === 1 || [it.deadline, it.closes].some(time => time && new Date(time) < new Date(deadline));
+
+function remarks(student, it, time) {
   const ofAttempt = student.counted && standing(student.counted, student.attention.length > 0);
   return joined([
     ofAttempt?.length && ofAttempt,
     student.adjusted && 'adjusted',
-    student.deadline && `extended to ${time(student.deadline)}`,
+    student.deadline &&
+      (isExtended(student, it)
+        ? `extended to ${time(student.deadline)}`
+        : `the extension to ${time(student.deadline)} has no effect`),
     hasChanged(student) && `${mark(student.previous_mark)} with the earlier tests`,
   ]);
 }
@@ -225,7 +234,7 @@ export function assignment(main, id) {
         { className: 'words' },
         student.attention.length > 0 &&
           make('p', {}, state('error', student.attention.map(({ message }) => message).join(' '))),
-        remarks(student, time),
+        remarks(student, it, time),
       ),
       make(
         'td',

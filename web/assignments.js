@@ -1,6 +1,6 @@
 // The page that lists the assignments and has the form for a new one. Other pages reuse its table and its form fields.
 import { address, choice, fill, isolated, joined, link, make, quiet, state, table, warningsOf } from './text.js';
-import { repeat } from './data.js';
+import { Refusal, repeat } from './data.js';
 import { may } from './account.js';
 import { field, Form, sides } from './form.js';
 import { Drop, solutionDrop, testsDrop } from './drop.js';
@@ -38,6 +38,7 @@ export function testFields() {
 }
 
 function create(main) {
+  if (!may('evaluate')) throw new Refusal(403, { detail: 'You may not create assignments.' });
   document.title = 'New assignment · testmesh';
   const [testParts, tests] = testFields();
   const [rosterParts, roster] = rosterFields();

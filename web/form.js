@@ -102,7 +102,7 @@ export class Form {
   }
 
   // Posts formData(entries). If the outcome is unknown, the next call repeats the request's key, so it cannot count
-  // twice.
+  // twice. If the node has that key from other entries, these are a new request.
   async send(path, entries) {
     try {
       const answer = await upload(path, formData(entries), {
@@ -113,24 +113,37 @@ export class Form {
       return answer;
     } catch (error) {
       if (error instanceof Refusal && error.status < 500) delete this.keys[path];
+      if (error.code === 'idempotency-key-reused') return this.send(path, entries);
       throw error;
     }
   }
 }
 
 // A Form above the page. It closes after `work`, unless that returns true. Resolves to whether `work` has closed it.
+// Once the user has typed into it, Escape no longer closes it.
 export const dialog = (title, parts, verb, work, leave = 'Close') =>
   new Promise(resolve => {
+    if ([...document.querySelectorAll('dialog[open]')].some(open => open.ariaLabel === title))
+      return void resolve(false); // a double click
     const box = make('dialog', { ariaLabel: title });
-    box.append(
-      new Form(
-        title,
-        [make('h2', {}, title), parts],
-        verb,
-        async form => (await work(form)) === true || box.close('done'),
-        button(leave, () => box.close(), { autofocus: verb === 'Delete' || leave === 'Cancel' }),
-      ).element,
+    const form = new Form(
+      title,
+      [make('h2', {}, title), parts],
+      verb,
+      async () => (await work(form)) === true || box.close('done'),
+      button(leave, () => box.close(), { autofocus: verb === 'Delete' || leave === 'Cancel' }),
     );
+    const keepDraft = event => {
+      event.preventDefault();
+      form.wrong.textContent = `Your input is not saved. “${leave}” discards it.`;
+    };
+    box.oninput = ({ target }) => {
+      if (['file', 'checkbox', 'radio'].includes(target.type)) return;
+      box.oncancel = keepDraft;
+      // Browsers do not let a page prevent two `cancel` events in a row.
+      box.onkeydown = event => void (event.key === 'Escape' && keepDraft(event));
+    };
+    box.append(form.element);
     box.onclose = () => {
       box.remove();
       resolve(box.returnValue === 'done');

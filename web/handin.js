@@ -19,8 +19,8 @@ import {
   table,
   warningsOf,
 } from './text.js';
-import { ask, latest, repeat, useToken } from './data.js';
-import { Form, input, sides } from './form.js';
+import { ask, latest, Refusal, repeat, useToken } from './data.js';
+import { explain, Form, input, sides } from './form.js';
 import { Drop, layouts } from './drop.js';
 import { finished } from './attention.js';
 import { pointsTable } from './criteria.js';
@@ -29,6 +29,7 @@ import { due, lacksFiles, openness, rules, standing } from './rules.js';
 import { hasHidden, results } from './results.js';
 
 const HASH_SHOWN = 12; // digits
+const FOR_OPERATORS = /(; | \()[^;(]* --git-[\w-]+\)?/; // the clause of a failed clone that names a node's option
 
 function receipt(attempt, { time_zone }) {
   return [
@@ -82,12 +83,12 @@ function feedback(attempt, it) {
     warnings,
     why,
   );
-  let update;
+  let update, reread;
   repeat(
     address('evaluation', attempt.evaluation),
     async doc => {
       const [[name, own]] = Object.entries(doc.projects);
-      if (!update) element.append(([, update] = results(doc.id, name, { isStudent: true }))[0]);
+      if (!update) element.append(([, update, reread] = results(doc.id, name, { isStudent: true }))[0]);
       const said =
         finished(own) && hasHidden(doc, name) && !it.published
           ? (await visibleCounts(doc.id)) || 'no results'
@@ -99,14 +100,14 @@ function feedback(attempt, it) {
           said && (it.published ? 'Tests: ' : 'Visible tests: ') + said,
         ]),
       );
-      fill(why, own.message);
+      fill(why, own.message?.replace(FOR_OPERATORS, ''));
       fill(warnings, warningsOf(doc));
       update(doc);
     },
     1000,
     doc => !finished(doc) && element.isConnected,
   );
-  return { element, head };
+  return { element, head, reread: () => reread?.() };
 }
 
 /** The mark, and why it differs from the mark of the tests. The reasons include the staff's comment. */
@@ -148,16 +149,26 @@ const chances = (it, isLate) =>
 const firstShown = ({ history, published }) =>
   history.findLast(one => (published ? one.counts : !one.discarded)) ?? history.at(-1);
 
+/** Why an upload has no receipt. Only a refusal by the node proves that it has not arrived. */
+function failure(error, zone) {
+  const time = writer(zone, 'medium');
+  const upload = `Your upload of ${time(Date.now())}`;
+  const message = error.message.replace(/\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)/, time);
+  const hint = error.code === 'repo-host' ? 'Hand in your files instead.' : error.hint; // the node's is for operators
+  return error instanceof Refusal && error.status < 500
+    ? `${upload} was not accepted: ${explain({ message, hint })}`
+    : `${upload} was not confirmed. If it is not among your attempts, send it again. It cannot count twice.`;
+}
+
 export function handin(main) {
-  addEventListener(
-    'hashchange',
-    ({ oldURL, newURL }) => [oldURL, newURL].every(url => url.includes('#tml_')) && location.reload(),
-  );
-  useToken(
-    (sessionStorage.link = location.hash.startsWith('#tml_')
-      ? location.hash.slice(1)
-      : (sessionStorage.link ?? 'tml_')),
-  );
+  addEventListener('hashchange', () => location.reload());
+  const token = location.hash.startsWith('#tml_') ? location.hash.slice(1) : 'tml_';
+  useToken(token);
+  // It stands outside the form, which closes with the hand-ins, and stays until the next upload.
+  const failed = make('p', { className: 'box failed refused', role: 'alert', tabIndex: -1 });
+  const stored = 'failed-' + token.slice(-12);
+  const tell = text => fill(failed, (sessionStorage[stored] = text) || null);
+  tell(sessionStorage[stored] ?? '');
   const title = make('h1');
   const about = quiet();
   const final = make('div', { className: 'verdict' });
@@ -200,7 +211,12 @@ export function handin(main) {
         throw new Error(file ? 'Hand in either files or a repository, not both.' : 'Choose your files first.');
       if (file?.size > it.max_bytes)
         throw new Error(`This has ${size(file.size)}; the limit is ${size(it.max_bytes)}.`);
-      const attempt = await form.send('/attempts', { file, ...values });
+      tell('');
+      wantsForm = true; // also if the attempt arrives, but its receipt does not
+      const attempt = await form.send('/attempts', { file, ...values }).catch(error => {
+        tell(failure(error, it.time_zone)).focus();
+      });
+      if (!attempt) return;
       fill(notes, attempt.notes?.join(' '));
       drop.clear();
       form.element.reset();
@@ -216,6 +232,7 @@ export function handin(main) {
     title,
     deadline,
     make('div', { className: 'chances' }, limits, again),
+    failed,
     form.element,
     notes,
     final,
@@ -283,7 +300,8 @@ export function handin(main) {
     if (!attempt) return;
     const key = [attempt.evaluation, it.published].join();
     if (shown?.key !== key) fill(below, (shown = { key, ...feedback(attempt, it) }).element);
-    fill(shown.head, receipt(attempt, it)).classList.toggle('chosen', Boolean(chosen));
+    else shown.reread(); // an extension, for example, changes the feedback of an attempt that has ended
+    fill(shown.head, receipt(attempt, it));
   }
   return repeat('/attempts', newest);
 }

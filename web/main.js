@@ -24,6 +24,12 @@ const paint = theme => {
 paint(localStorage.theme ?? (dark ? 'dark' : 'light'));
 byId('theme').onclick = () => paint((localStorage.theme = byId('theme').textContent.toLowerCase()));
 
+// The address stays as it is, because its fragment may be a personal link.
+document.querySelector('.skip').onclick = event => {
+  event.preventDefault();
+  byId('main').focus();
+};
+
 function fail(error) {
   if (isPersonal && error.status === 401)
     fill(

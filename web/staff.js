@@ -7,6 +7,7 @@ import { submissionsDrop } from './drop.js';
 import { menu } from './gradebook.js';
 import { scaleField, trustField } from './submit.js';
 import { rosterFields, testFields } from './assignments.js';
+import { knownZone, writer } from './deadline.js';
 import { deleteAndLeave, put } from './edit.js';
 import { ruleFields, settingsOf } from './rules.js';
 
@@ -24,10 +25,20 @@ function publishMarks(edits, it) {
 /** Sends only the settings that the user has changed, so that a colleague's edits stay. */
 function changeRules(edits, it) {
   const fields = ruleFields(it);
-  const before = { ...settingsOf(valuesOf(make('form', {}, fields))), time_zone: it.time_zone };
-  edits.dialog('Change the rules', fields, 'Save', ({ values }) =>
-    put(Object.fromEntries(Object.entries(settingsOf(values)).filter(([key, value]) => value !== before[key]))),
-  );
+  const typed = valuesOf(make('form', {}, fields));
+  const before = { ...settingsOf(typed), time_zone: it.time_zone };
+  const zone = knownZone(it.time_zone);
+  const time = writer(zone);
+  edits.dialog('Change the rules', fields, 'Save', async ({ values }) => {
+    const now = settingsOf(values);
+    // These times were not edited, but another time zone moves them.
+    const moves = Object.entries({ deadline: 'The deadline', closes: 'The closing time' })
+      .filter(([key]) => it[key] && values[key] === typed[key] && time(now[key]) !== time(it[key]))
+      .map(([key, name]) => make('p', {}, `${name} moves from ${time(it[key])} to ${time(now[key])} (${zone}).`));
+    if (moves.length && !(await dialog('Change the time zone', moves, 'Go ahead', () => {}, 'Cancel')))
+      throw new Error('Nothing has changed.');
+    return put(Object.fromEntries(Object.entries(now).filter(([key, value]) => value !== before[key])));
+  });
 }
 
 /** Returns the elements, and a function that takes each new state of the assignment. */
@@ -46,7 +57,8 @@ export function commands(edits) {
   const publish = button('Publish the marks …', () => publishMarks(edits, it), { className: 'main' });
   const withdraw = asker(
     'Withdraw the marks',
-    'Students no longer see their marks and the results of hidden tests.',
+    'Students no longer see your adjustments, comments and points, or the results of hidden tests. ' +
+      'If no test is hidden, they still see the mark that the tests give.',
     'Withdraw',
     put({ published: false }),
   );

@@ -14,9 +14,10 @@ export async function manageStudent(assignment, id, edits) {
   const base = address('assignments', assignment.id);
   const zone = knownZone(assignment.time_zone);
   const time = writer(zone, 'medium');
-  const {
-    students: [student],
-  } = await ask(`${base}?student=${encodeURIComponent(id)}`);
+  const { students: [student] = [], error } = await ask(`${base}?student=${encodeURIComponent(id)}`).catch(error => ({
+    error,
+  }));
+  if (error) return dialog('Details', make('p', { className: 'failed' }, explain(error)));
   const shown = make('div', { ariaLive: 'polite' });
   const path = address('students', id);
   const command = (text, work, more) =>

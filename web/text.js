@@ -52,11 +52,11 @@ export function moment(text) {
 }
 
 export const size = bytes =>
-  bytes < 1e6
-    ? `${Math.ceil(bytes / 1e3)} kB`
-    : bytes < 1e9
-      ? `${(bytes / 1e6).toFixed(1)} MB`
-      : `${(bytes / 1e9).toFixed(1)} GB`;
+  bytes < 2 ** 20
+    ? `${Math.ceil(bytes / 2 ** 10)} KiB`
+    : bytes < 2 ** 30
+      ? `${+(bytes / 2 ** 20).toFixed(1)} MiB`
+      : `${+(bytes / 2 ** 30).toFixed(1)} GiB`;
 
 // The look of each word of a status or an outcome; of all others `error`.
 const looks = {

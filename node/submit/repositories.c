@@ -149,7 +149,9 @@ int repositories_name(const struct git_request *request, const struct git_hosts 
             continue;
         }
         add_invalid_url(out, &names, request->urls[i], &why);
-        if (first.code == ERR_NONE)
+        if (request->url_count == 1)
+            first = why;
+        else if (first.code == ERR_NONE)
             (void)err_refuse(&first, why.code, why.reason, "projects[%zu]: %.400s", i, why.text);
     }
     names_fini(&names);

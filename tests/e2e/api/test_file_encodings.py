@@ -23,7 +23,7 @@ def test_a_node_reads_them(tmp_path: Path, encoding: str) -> None:
             answer = node.request("POST", "/evaluation", body, headers)
             return answer.status, answer.json()["detail"]
 
-        refused = (422, "projects[0]: this node does not clone from git.example.invalid")
+        refused = (422, "this node does not clone from git.example.invalid")
         for token in ("clase-3B-token-0123456789", "profesora-token-9876543210"):
             assert ask(token, BODY.encode(encoding)) == refused
         assert ask("clase-3B-token-0123456789", BODY.replace("}", ",}").encode(encoding)) == (
