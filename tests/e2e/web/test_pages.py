@@ -277,7 +277,7 @@ def test_a_token_is_asked_for_once(chromium: Browser, tmp_path: pathlib.Path) ->
         page.goto(f"http://{node.address}/mesh")
         page.get_by_text("The node is healthy").wait_for()
         (own,) = node.get("/nodes", {"Authorization": f"Bearer {TOKEN}"}).json()["nodes"]
-        assert re.search(own["version"] + r" · [\d.]+ [kMG]B free", page.inner_text(".node"))
+        assert re.search(own["version"] + r" · [\d.]+ [KMG]iB free", page.inner_text(".node"))
         assert "--token-file" in page.locator(".copied code").inner_text()
         assert page.evaluate("document.cookie") == ""
         (cookie,) = page.context.cookies()

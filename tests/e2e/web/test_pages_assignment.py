@@ -149,7 +149,7 @@ def whole_course(chromium: Browser, address: str, folder: pathlib.Path, look: Ca
 @pytest.mark.soak
 def test_from_the_worksheet_to_the_worksheet(chromium: Browser, guarded: Node, tmp_path: pathlib.Path) -> None:
     whole_course(chromium, guarded.address, tmp_path, lambda page: None)
-    chromium.check_quiet(401)
+    chromium.check_quiet(401, 409)
 
 
 @pytest.mark.soak

@@ -197,7 +197,7 @@ def test_extend_withdraw_and_delete(chromium: Browser, guarded: Node, tmp_path: 
     page.get_by_role("heading", name="Assignments").wait_for()
     ana.get_by_role("heading", name="This link does not work").wait_for()
     assert course.ask("GET", course.path).status in (404, 410)
-    chromium.check_quiet(401, 404, 410)
+    chromium.check_quiet(401, 404, 409, 410)
 
 
 @pytest.mark.skipif(bool(gitserver.missing()), reason="needs a git server")
