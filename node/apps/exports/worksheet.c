@@ -42,6 +42,18 @@ static void note_row(const struct filler *self, enum worksheet_kind kind, size_t
     add_note(self, kind, buf_str(&name), cell, mark);
 }
 
+/* The name of the project tells namesakes apart. */
+static void note_author(const struct filler *self, enum worksheet_kind kind,
+                        const struct roster_author *author)
+{
+    size_t uses = 0;
+    for (size_t a = 0; a < self->roster.author_count; a++)
+        uses += strcmp(self->roster.authors[a].person.name, author->person.name) == 0;
+    owned_mem char *both =
+        mem_printf("%s (%s)", author->person.name, self->summary->projects[author->p].name);
+    add_note(self, kind, uses > 1 ? both : author->person.name, "", "");
+}
+
 /* ---- cells ----------------------------------------------------------------------------------- */
 
 /* Recognises a comment of an earlier export by its start: "13.33 of 20; 4 of 6 tests passed". */
@@ -248,9 +260,9 @@ void worksheet_fill(struct sheet *sheet, const struct columns *columns,
     for (size_t a = 0; a < self.roster.author_count; a++) {
         const struct roster_author *author = &self.roster.authors[a];
         if (!author->is_found)
-            add_note(&self, WORKSHEET_NO_ROW, author->person.name, "", "");
+            note_author(&self, WORKSHEET_NO_ROW, author);
         else if (!mark_is_known(&summary->projects[author->p]))
-            add_note(&self, WORKSHEET_NO_MARK, author->person.name, "", "");
+            note_author(&self, WORKSHEET_NO_MARK, author);
     }
     roster_fini(&self.roster);
 }
