@@ -300,7 +300,7 @@ export function assignment(main, id) {
       fill(
         actions,
         markByHand,
-        gradebook(address('evaluation', id), news.scale, ...criteriaItems),
+        gradebook(address('evaluation', id), news.scale, criteriaItems),
         may('evaluate') && buttons,
       );
     it = news;

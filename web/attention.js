@@ -15,7 +15,7 @@ function reason(doc, name) {
   if (project.nota === 0)
     return (
       project.message ||
-      about(doc.remarks) ||
+      about(doc.remarks?.filter(({ code }) => code !== 'late-submission')) ||
       cause ||
       (project.outcome === 'no_tests' ? 'no tests were found' : 'no test passed')
     );

@@ -68,9 +68,9 @@ function noteStale(answer) {
 }
 
 // Returns the response as JSON or text, or with `asFile` as a Blob. Throws a Refusal. After a 401 it offers to log in,
-// unless `once`. The page says "Loading" during the first GET of each path, except with `isLongPoll`.
+// unless `once`. The page says "Loading" during the first GET of each path, except with `isQuiet`.
 export async function ask(path, options = {}) {
-  if (options.method || options.isLongPoll || loaded.has(path)) return exchange(path, options);
+  if (options.method || options.isQuiet || loaded.has(path)) return exchange(path, options);
   const value = await loading(exchange(path, options));
   loaded.add(path);
   return value;
@@ -162,12 +162,12 @@ export async function earlier(doc) {
     .slice(0, 5);
 }
 
-// Returns the id of the newest evaluation of the same class, if that is not `doc` itself.
+// Returns the id of the newest evaluation of the same class, or false if that is `doc` itself.
 export async function successor({ id, name }) {
-  const { items } = await ask('/evaluation?' + new URLSearchParams({ name, limit: 1000 }));
+  const { items } = await ask('/evaluation?' + new URLSearchParams({ name, limit: 1000 }), { isQuiet: true });
   const origin = items.find(item => item.id === id)?.origin ?? id;
   const newest = items.find(item => item.origin === origin)?.id;
-  return newest === id ? undefined : newest;
+  return newest !== id && (newest ?? false);
 }
 
 export const live = (word, look = 'running') =>
@@ -175,22 +175,25 @@ export const live = (word, look = 'running') =>
     mayBeStale && look !== 'error' ? state('error', 'results may be out of date') : word && state(look, word),
   );
 
-// Calls `show` with the response of `path` whenever it has changed, while the page is visible and `goesOn` holds for
-// it. A page that is opened in the background gets the first response too.
-export function repeat(path, show, every = 3000, goesOn = () => true) {
+/** Whether a request that has failed with `error` may succeed later. */
+export const isTransient = error => (error instanceof Refusal ? error.status >= 500 : error instanceof TypeError);
+
+// Calls `show` with the response of `source` whenever it has changed, while the page is visible and `goesOn` holds for
+// it. A page that is opened in the background gets the first response too. `source` is a path, or a function that asks.
+export function repeat(source, show, every = 3000, goesOn = () => true) {
   let last;
   const step = async () => {
-    if (!document.hidden || !last) {
-      try {
-        const value = await ask(path);
-        if (value !== last) await show(value);
-        last = value;
-        live('live');
-        if (!goesOn(value)) return;
-      } catch (error) {
-        if (error instanceof Refusal ? error.status < 500 : !(error instanceof TypeError)) throw error;
-        live('the node does not respond', 'error');
-      }
+    if (document.hidden && last !== undefined)
+      return document.addEventListener('visibilitychange', step, { once: true });
+    try {
+      const value = await (typeof source === 'string' ? ask(source) : source());
+      if (value !== last) await show(value);
+      last = value;
+      if (!goesOn(value)) return;
+      live('live');
+    } catch (error) {
+      if (!isTransient(error)) throw error;
+      live('the node does not respond', 'error');
     }
     setTimeout(step, every);
   };
@@ -205,21 +208,45 @@ const merged = (old, news) => {
   return { ignored: old.ignored, remarks: old.remarks, ...news, projects, module_results: modules };
 };
 
-// Calls `show` with a run's document whenever it changes, until it ends. Any node at this address may go on with it.
-// `early` has listeners for the stream's events `open`, `test` and `turn`.
-export function watch(kind, id, show, early) {
-  let value;
-  let tag = '';
-  let pause = 1000;
-  let source;
-  const open = () => {
+// Calls `show` with a run's document whenever it changes. Any node at this address may go on with it. Browsers allow
+// six connections to a host, so only a visible page of an unfinished run holds a stream of events. Other pages poll,
+// which costs a 304. `early` has listeners for the stream's events `open`, `test` and `turn`.
+export async function watch(kind, id, show, early) {
+  const path = `/${kind}/${encodeURIComponent(id)}`;
+  let value = await ask(path);
+  let hasEvents = value.assignment !== id; // an assignment's class has none
+  const askAgain = () =>
+    ask(path).catch(error => {
+      if (error.status !== 404) throw error;
+      live('');
+      throw new Refusal(404, { title: `This ${kind === 'stress' ? 'stress test' : kind} has been deleted.` });
+    });
+  const poll = delay =>
+    setTimeout(
+      repeat,
+      delay,
+      askAgain,
+      news => news !== value && show((value = news)),
+      3000,
+      () => !listen(),
+    );
+
+  /** Opens the stream, and returns whether it did. */
+  function listen() {
+    if (!hasEvents || document.hidden) return false;
+    const tag = known.get(path)?.value === value && known.get(path).tag;
     const query = new URLSearchParams({ ...(tag && { after: tag }), ...(early && { early: 1, turns: 1 }) });
-    source = new EventSource(`${path}/events?${query}`);
+    const source = new EventSource(`${path}/events?${query}`);
+    const close = () => {
+      source.close();
+      document.removeEventListener('visibilitychange', close);
+      if (hasEvents || kind === 'evaluation') poll(hasEvents ? 1000 : 3000); // marks can change at any time
+    };
     for (const name in early) source.addEventListener(name, ({ data }) => early[name](data && JSON.parse(data)));
     const take = change => event => {
       const news = JSON.parse(event.data);
-      value = change && value?.projects ? merged(value, news) : news;
-      [tag, pause] = [event.lastEventId, 1000];
+      value = change && value.projects ? merged(value, news) : news;
+      known.set(path, { tag: event.lastEventId, value });
       live(
         value.stale_ms ? `last heard ${Math.round(value.stale_ms / 1000)} s ago` : 'live',
         value.stale_ms ? 'error' : 'running',
@@ -229,28 +256,15 @@ export function watch(kind, id, show, early) {
     source.addEventListener('state', take(false));
     source.addEventListener('change', take(true));
     source.addEventListener('end', () => {
-      live('');
-      source.close();
-      source = null;
+      hasEvents = false;
+      live(kind === 'evaluation' ? 'live' : '');
+      close();
     });
-    source.onerror = () => {
-      source.close();
-      live('the node does not respond', 'error');
-      setTimeout(() => source && open(), pause);
-      pause = Math.min(pause * 2, 15000);
-    };
-  };
-  document.addEventListener('visibilitychange', () => {
-    // browsers allow six connections to a host
-    if (!source) return;
-    if (document.hidden) source.close();
-    else if (source.readyState === EventSource.CLOSED) open();
-  });
-  const path = `/${kind}/${encodeURIComponent(id)}`;
-  return ask(path).then(first => {
-    if (first.assignment === id) return repeat(path, show); // a class has no events
-    tag = known.get(path)?.tag ?? '';
-    show((value = first));
-    open();
-  });
+    source.onopen = () => value.stale_ms || live('live');
+    source.onerror = close; // the next request tells why
+    document.addEventListener('visibilitychange', close);
+    return true;
+  }
+  show(value);
+  if (!listen()) poll(3000);
 }

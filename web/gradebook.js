@@ -1,7 +1,7 @@
 // Exports marks and feedback for a learning platform: as downloads, or by filling in the platform's worksheet (its
 // table of students). `base` is the URL path of an evaluation.
 import { button, fill, folded, isolated, joined, make, mark, plural, warning } from './text.js';
-import { ask, isStale } from './data.js';
+import { ask, forced, isStale } from './data.js';
 import { dialog, formData, input, sides } from './form.js';
 import { Drop } from './drop.js';
 
@@ -27,25 +27,28 @@ const cellLists = {
 };
 const nameLists = { without_mark: 'No mark', without_project: 'No submission', without_row: 'Not in the worksheet' };
 
+export const nameLine = (title, items) =>
+  items.length > 0 && make('p', {}, make('b', {}, `${title} (${items.length}): `), joined(items.map(isolated), ', '));
+
+const save = (href, download = '') => make('a', { href, download }).click();
+
 function report(said) {
-  const line = (title, items) =>
-    items.length > 0 && make('p', {}, make('b', {}, `${title} (${items.length}): `), joined(items.map(isolated), ', '));
   return [
     make('h3', {}, `${plural(said.filled, 'mark')} out of ${said.out_of} in the column "`, isolated(said.column), '"'),
     said.dated > 0 && make('p', {}, 'The changed rows override grades that were typed in Moodle.'),
     said.partial && make('p', {}, 'The file has only this assignment and the students with a mark.'),
     said.warnings.map(why => warning(isolated(why))),
     Object.entries(cellLists).map(([key, title]) =>
-      line(
+      nameLine(
         title,
         said[key].map(one => `${one.student} (was ${one.cell || 'empty'}, computed ${mark(+one.mark)})`),
       ),
     ),
-    Object.entries(nameLists).map(([key, title]) => line(title, said[key])),
+    Object.entries(nameLists).map(([key, title]) => nameLine(title, said[key])),
   ];
 }
 
-function worksheet(base) {
+function worksheet(base, confirm) {
   const sheet = new Drop(
     'worksheet',
     'Worksheet',
@@ -71,7 +74,8 @@ function worksheet(base) {
       result,
     ],
     'Fill in',
-    async ({ values }) => {
+    async form => {
+      const { values } = form;
       fill(result);
       const file = await sheet.required();
       const body = formData({ worksheet: file, groups: await groups.file });
@@ -81,7 +85,21 @@ function worksheet(base) {
           body,
           asFile,
         });
+      if (!(await confirm())) return true;
       const said = await post({ report: 1 });
+      // The files are made when they are downloaded, so they have the marks of that moment.
+      const download = (text, work) =>
+        make(
+          'a',
+          {
+            href: '',
+            onclick: event => {
+              event.preventDefault();
+              form.attempt(async () => (await confirm()) && work());
+            },
+          },
+          text,
+        );
       fill(
         result,
         report(said),
@@ -90,16 +108,10 @@ function worksheet(base) {
             'p',
             {},
             joined([
-              make(
-                'a',
-                { href: URL.createObjectURL(await post({}, true)), download: file.name },
-                'Download the filled worksheet',
+              download('Download the filled worksheet', async () =>
+                save(URL.createObjectURL(await post({}, true)), file.name),
               ),
-              make(
-                'a',
-                { href: `${base}/feedback.zip` + query({ out_of: said.out_of }), download: '' },
-                'Download the feedback',
-              ),
+              download('Download the feedback', () => save(`${base}/feedback.zip` + query({ out_of: said.out_of }))),
             ]),
           ),
       );
@@ -127,8 +139,8 @@ export function menu(title, items) {
   return element;
 }
 
-/** `first` are further items at the top of the menu. */
-export function gradebook(base, scale, ...first) {
+/** `first` are further items at the top of the menu. Before each export, `confirm` resolves to whether to go on. */
+export function gradebook(base, scale, first, confirm = async () => true) {
   const links = Object.entries(downloads).map(([file, text]) => [
     file,
     make('a', { download: '' }, text, make('span', {}, file.slice(file.indexOf('.')))),
@@ -138,17 +150,18 @@ export function gradebook(base, scale, ...first) {
       link.href = `${base}/${file}` + query({ bom: 1, out_of });
     });
   point();
-  for (const [, link] of links.filter(([file]) => file === 'moodle.csv' || file === 'canvas.csv'))
-    link.onclick = event => {
-      if (!isStale()) return;
-      event.preventDefault();
-      const forced = make('a', { download: '', href: link.href + '&force=1' });
-      dialog('Export the marks', warning(STALE), 'Export them anyway', () => forced.click(), 'Cancel');
-    };
-  return menu('Marks and feedback', [
+  const element = menu('Marks and feedback', [
     ...first,
-    button('Fill in a worksheet …', () => worksheet(base)),
+    button('Fill in a worksheet …', () => worksheet(base, confirm)),
     outOf({ placeholder: scale, oninput: ({ target }) => point(target.value) }),
     ...links.map(([, link]) => link),
   ]);
+  for (const link of element.querySelectorAll('a[download]'))
+    link.onclick = async event => {
+      event.preventDefault();
+      if (!(await confirm())) return;
+      if (!isStale() || !/\/(moodle|canvas)\.csv$/.test(link.pathname)) save(link.href);
+      else dialog('Export the marks', warning(STALE), 'Export them anyway', () => save(forced(link.href)), 'Cancel');
+    };
+  return element;
 }

@@ -16,7 +16,7 @@ import {
   state,
   withFields,
 } from './text.js';
-import { ask, latest } from './data.js';
+import { ask, isTransient, latest } from './data.js';
 import { may } from './account.js';
 import { explain } from './form.js';
 import { awaitedFailures, isSuite } from './overview.js';
@@ -35,45 +35,64 @@ const askNames = () =>
 const nodesOf = ({ node, more_nodes = [] }, names) =>
   [node, ...more_nodes].map(one => names.get(one) ?? one).join(', ');
 
-/** The output of a module, followed while it runs. */
+// All logs take turns on one connection, and none waits at the node for output, because browsers allow six connections
+// to a host.
+let lastPiece = Promise.resolve();
+const askPiece = path => (lastPiece = lastPiece.then(() => ask(path, { isQuiet: true }).catch(error => ({ error }))));
+
+/** The output of a module, followed while it runs. Each call of `read` starts over, and ends the one before. */
 function log(path, isOpen) {
   const text = make('pre', { className: 'log', tabIndex: 0 }, 'Waiting for output …');
+  const wrong = make('p', { className: 'wrong' });
+  let readers = 0;
   const read = async () => {
+    const reader = ++readers;
     let from = 0;
     while (isOpen() && from < OUTPUT_MAX) {
-      const piece = await ask(`${path}?from=${from}&wait=20`, { isLongPoll: true });
-      if (!from && (piece.text || !piece.running)) text.textContent = '';
-      const follows = text.scrollTop + text.clientHeight >= text.scrollHeight - 8;
-      if (typeof piece === 'string') return void text.replaceChildren(...coloured(piece));
-      if (piece.left_out) text.append(make('i', {}, `… ${piece.left_out} bytes are left out …\n`));
-      text.append(...coloured(piece.text));
-      if (piece.note) return void text.append(make('i', {}, piece.note));
-      if (follows) text.scrollTop = text.scrollHeight;
-      if (!piece.running && piece.next === from) break;
-      from = piece.next;
+      const { error, ...piece } = await askPiece(`${path}?from=${from}`);
+      if (reader !== readers) return;
+      fill(wrong, error && (isTransient(error) ? 'The node does not respond.' : error.message));
+      if (error && !isTransient(error)) return;
+      if (!error) {
+        if (piece.from === 0 && (piece.text || !from))
+          fill(text, !piece.text && piece.running && 'Waiting for output …');
+        const follows = text.scrollTop + text.clientHeight >= text.scrollHeight - 8;
+        if (piece.left_out) text.append(make('i', {}, `… ${piece.left_out} bytes are left out …\n`));
+        text.append(...coloured(piece.text));
+        if (piece.note) return void text.append(make('i', {}, piece.note));
+        if (follows) text.scrollTop = text.scrollHeight;
+        if (!piece.running && piece.next === from) break;
+        from = piece.next;
+      }
+      if (error || piece.running)
+        await new Promise(resolve => {
+          setTimeout(resolve, 1000);
+        });
     }
     if (!text.textContent) text.textContent = 'No output.';
   };
-  return { text, read };
+  return { parts: [text, wrong], read };
 }
 
 function moduleRow(path, base, name) {
   const head = make('summary');
-  const row = make('details', { className: 'module' }, head);
+  const again = make('div', { className: 'quiet' });
+  const row = make('details', { className: 'module' }, head, again);
   const output = log(
     [base, 'logs', encodeURIComponent(name), path.split('/').map(encodeURIComponent).join('/')].join('/'),
-    () => row.open,
+    () => row.open && row.isConnected,
   );
-  row.append(output.text);
-  row.ontoggle = () => {
-    if (row.open)
-      output.read().catch(error => {
-        output.text.textContent = error.message;
-      });
-  };
+  row.append(...output.parts);
+  row.ontoggle = output.read;
+  let attempt = 1;
   return {
     row,
     update(module, names) {
+      if (module.attempts > attempt) {
+        attempt = module.attempts;
+        fill(again, `The module was started again. This is the output of attempt ${attempt}.`);
+        output.read();
+      }
       head.replaceChildren(
         state(module.status === 'done' ? module.outcome : module.status),
         ' ',

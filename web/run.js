@@ -1,5 +1,5 @@
 // The page of one run (an evaluation). It shows the progress, the marks, and which projects fail which tests, and
-// updates itself until the run ends.
+// updates itself.
 import {
   address,
   button,
@@ -318,9 +318,9 @@ export function run(main, id) {
     const all = await earlier(doc);
     const wanted = view.get('with');
     if (wanted && !all.some(item => item.id === wanted)) all.push({ id: wanted });
-    before.append(
-      ...all.map(({ id, submitted_at }) => make('option', { value: id }, submitted_at ? moment(submitted_at) : id)),
-    );
+    const times = Map.groupBy(all, ({ id, submitted_at }) => (submitted_at ? moment(submitted_at) : id));
+    for (const [time, items] of times)
+      before.append(...items.map(({ id }) => make('option', { value: id }, time, items.length > 1 && ` (${id})`)));
     before.value = wanted ?? '';
     since.hidden = !all.length;
     compare();
@@ -335,7 +335,7 @@ export function run(main, id) {
     const letters = await ask(address('evaluation', id, 'matrix') + '?failures=1').catch(() => null);
     setTimeout(() => {
       asking = false;
-      if (!letters || letters.waiting || doc !== asked) askTests();
+      if (title.isConnected && (!letters || letters.waiting || doc !== asked)) askTests();
     }, 1000);
     lacking.hidden = !(letters?.waiting && finished(doc));
     const mustDraw = !isAnswered || !awaited.hidden;
@@ -377,7 +377,7 @@ export function run(main, id) {
     warn(doubted(doc));
     offerCommands(doc);
     if (isFirst && !doc.assignment) offer();
-    if (isFirst) pointToLatest(newer, doc).catch(console.warn);
+    if (finished(doc)) pointToLatest(newer, doc).catch(console.warn);
     document.title = `${name}: ${rows.filter(finished).length} of ${rows.length} done · testmesh`;
     fill(
       title,

@@ -76,7 +76,7 @@ export function runs(main) {
   const body = make('tbody', { className: 'runs' });
   const count = quiet();
   const maySend = may('evaluate', 'submit');
-  const find = make('input', { type: 'search', placeholder: 'name or person' });
+  const find = make('input', { type: 'search', placeholder: 'name or person', value: view.get('find') ?? '' });
   const kind = choice(Object.fromEntries(Object.entries(kinds).map(([key, [text]]) => [key, text])), view.get('show'));
   const running = make('section', { className: 'current', hidden: true });
   let items;
@@ -97,7 +97,10 @@ export function runs(main) {
         ? 'All results so far belong to assignments.'
         : 'There is no evaluation yet.';
   };
-  find.oninput = draw;
+  find.oninput = () => {
+    setView('find', find.value);
+    draw();
+  };
   kind.onchange = () => {
     setView('show', kind.value);
     draw();

@@ -207,7 +207,8 @@ def test_warnings_and_display_names(chromium: Browser, node: Node) -> None:
     page = chromium.open(f"http://{node.address}/")
     page.route(f"**/evaluation/{id}/events*",
                lambda route: route.fulfill(content_type="text/event-stream", body=events))
-    page.route(f"**/evaluation/{id}", lambda route: route.fulfill(json=document))
+    page.route(f"**/evaluation/{id}", lambda route: route.fulfill(json=change | {"name": "last"}))  # the later polls
+    page.route(f"**/evaluation/{id}", lambda route: route.fulfill(json=document), times=1)
     page.goto(f"http://{node.address}/run/{id}")
     page.get_by_role("heading", name="last").wait_for()
     warnings = page.locator(".warnings p").all_inner_texts()

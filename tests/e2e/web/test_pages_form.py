@@ -164,6 +164,7 @@ def test_the_whole_job_without_the_client(chromium: Browser, node: Node, tmp_pat
     press(page, "Add late submissions …")
     choose(page, "Submissions", tmp_path / "late")
     press(page, "Add and run")
+    press(page, "Apply")
     page.get_by_text("3 of 3 projects done").first.wait_for()
     page.get_by_text("· took").wait_for()
     page.get_by_text("Marks and feedback").click()
@@ -183,7 +184,7 @@ def test_the_whole_job_without_the_client(chromium: Browser, node: Node, tmp_pat
     press(page, "Delete")
     page.get_by_role("heading", name="New evaluation").wait_for()
     assert node.get(f"/evaluation/{id}").status in (404, 410)
-    chromium.check_quiet()
+    chromium.check_quiet(404)  # the page may have polled before it left
 
 
 def test_forgotten_tests_and_a_folder_of_them(chromium: Browser, node: Node, tmp_path: pathlib.Path) -> None:
