@@ -29,7 +29,7 @@ import { adjustment } from './adjust.js';
 import { markingPage, pointsTable } from './criteria.js';
 import { earlyTests } from './early.js';
 import { history } from './history.js';
-import { commands } from './manage.js';
+import { commands, pointToLatest } from './manage.js';
 import { menu } from './gradebook.js';
 import { isSuite, isUnnamed, moduleProgress, repairNote, runName, faultNotes, verdict } from './overview.js';
 import { fullName, version } from './repository.js';
@@ -86,6 +86,7 @@ export function project(main, id, name) {
   const adjusted = make('div');
   const others = make('nav', { ariaLabel: 'Projects', className: 'others' });
   const [warnings, warn] = warningBox();
+  const newer = make('p', { className: 'box actions', hidden: true });
   const check = make('div');
   const progress = make('div');
   const grading = make('div');
@@ -97,6 +98,7 @@ export function project(main, id, name) {
     main,
     make('div', { className: 'head' }, title, others, actions),
     tested,
+    newer,
     warnings,
     about,
     progress,
@@ -154,6 +156,7 @@ export function project(main, id, name) {
     const run = runName(doc);
     const isWholeRun = names.length === 1 && !doc.assignment; // such a run has no other page
     if (isWholeRun) offerCommands(doc);
+    if (finished(doc)) pointToLatest(newer, doc).catch(console.warn);
     fill(progress, isWholeRun && [moduleProgress(doc), faultNotes(doc)], repairNote(own));
     document.title = `${label(name)} · ${run} · testmesh`;
     const above = doc.assignment ? address('assignment', doc.assignment) : names.length > 1 && address('run', id);
