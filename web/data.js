@@ -14,6 +14,7 @@ export class Refusal extends Error {
     this.code = problem.code;
     this.hint = this.code === 'slip' ? 'Nothing has changed.' : (problem.advice ?? problem.hint);
     this.fields = problem.errors ?? [];
+    this.conflicts = problem.conflicts ?? [];
   }
 }
 
