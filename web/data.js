@@ -163,12 +163,17 @@ export async function earlier(doc) {
     .slice(0, 5);
 }
 
-// Returns the id of the newest evaluation of the same class, or false if that is `doc` itself.
-export async function successor({ id, name }) {
+/** The id of the first evaluation of a class as `origin`, and its `reruns`, newest first. */
+export async function seriesOf({ id, name }) {
   const { items } = await ask('/evaluation?' + new URLSearchParams({ name, limit: 1000 }), { isQuiet: true });
   const origin = items.find(item => item.id === id)?.origin ?? id;
-  const newest = items.find(item => item.origin === origin)?.id;
-  return newest !== id && (newest ?? false);
+  return { origin, reruns: items.filter(item => item.origin === origin) };
+}
+
+// Returns the id of the newest evaluation of the same class, or false if that is `doc` itself.
+export async function successor(doc) {
+  const newest = (await seriesOf(doc)).reruns[0]?.id;
+  return newest !== doc.id && (newest ?? false);
 }
 
 export const live = (word, look = 'running') =>
