@@ -46,6 +46,10 @@ def wait_open(page: Any, student: str) -> None:
     page.locator("form").get_by_role("heading", name=student, exact=True).wait_for()
 
 
+def wait_saved(page: Any) -> None:
+    page.locator(".tools .big").get_by_text("not saved").wait_for(state="detached")
+
+
 def type_keys(page: Any, text: str) -> None:
     """Playwright presses Enter for a line break, but would insert a tab as text."""
     for key in text:
@@ -77,11 +81,12 @@ def test_a_class_from_criteria_to_the_table(chromium: Browser, node: Node, tmp_p
     page.locator(".failures").get_by_text("costs 5.00").wait_for()
     page.locator(".source").get_by_text("1, 0").wait_for()
     type_keys(page, "5\n")
-    page.locator("form .wrong", has_text="style").wait_for()
+    page.locator("form .wrong", has_text="from 0 to 4").wait_for()
     check_accessible(page, ("light", "dark"))
     page.keyboard.press("Backspace")
     type_keys(page, "2\n")
     wait_open(page, "Zoe")
+    wait_saved(page)
 
     page.goto(run + "?order=mark")
     page.get_by_text("mean 19.50 of 20 · 2 incomplete").wait_for()
@@ -130,20 +135,22 @@ def test_two_markers_and_a_failed_request(chromium: Browser, guarded: Node) -> N
     second.get_by_label("report, out of 6").fill("5")
     second.get_by_label("Comment on style").fill("Mine")
     type_keys(first, "3\tTheirs\n")
-    wait_open(first, "Ivo")
+    wait_saved(first)
     second.keyboard.press("Enter")
-    second.get_by_text("changed the comment on style to “Theirs”").wait_for()
+    second.locator(".notices").get_by_text("changed this to “Theirs”").wait_for()
     assert given(course, "Ana") == [(3, "Theirs"), (None, None)]
-    assert second.get_by_label("style, out of 4").input_value() == "3"
     with second.expect_request("**/points/Ana") as sent:
-        second.keyboard.press("Enter")
-    assert sent.value.post_data_json == {"attempt": 1, "points": {"report": "5"}, "comments": {"style": "Mine"}}
+        press(second.locator(".notices"), "Save mine instead")
+    assert sent.value.post_data_json == {"attempt": 1, "points": {"report": "5"}, "comments": {"style": "Mine"},
+                                         "seen": {"points": {"report": ""}, "comments": {"style": "Theirs"}}}
     wait_open(second, "Ivo")
+    wait_saved(second)
     assert given(course, "Ana") == [(3, "Mine"), (5, None)]
     assert second.locator("label:has(:focus)").inner_text() == "style, out of 4"
-    chromium.check_quiet(401)
+    chromium.check_quiet(401, 409)
 
-    first.route("**/points/Ivo", lambda route: route.abort(), times=1)
+    first.get_by_text("1 of 2 marked").wait_for()
+    first.route("**/points/Ivo", lambda route: route.abort())
     type_keys(first, "2\tKept\t1\n")
     first.get_by_text("Your input stays here").wait_for()
     course.hand_in("Ivo", {"plot.py": GOOD})
@@ -153,18 +160,18 @@ def test_two_markers_and_a_failed_request(chromium: Browser, guarded: Node) -> N
     first.get_by_text("1 of 2 marked · 1 student not saved").wait_for()
     first.get_by_text("Attempt 2 counts now.").wait_for()
     first.locator(".source").get_by_text("1, 0").wait_for()
-    first.keyboard.press("Enter")
+    first.unroute("**/points/Ivo")
     first.get_by_text("2 of 2 marked").wait_for()
     assert given(course, "Ivo") == [(2, "Kept"), (1, None)]
     first.locator(".source").get_by_text("1, 2").wait_for()
-    press(first, "Keep the points for this attempt")
+    press(first, "Keep the points for this work")
     first.locator(".facts").get_by_text("Warning").wait_for(state="detached")
     assert course.students()["Ivo"]["attention"] == []
     first.goto(f"http://{guarded.address}/assignment/{course.id}")
     press(first, "Details of Ivo")
     first.get_by_role("link", name="Attempt 1").click()
     first.get_by_text("tests' mark 10.00 of 20").wait_for()
-    assert chromium.complaints == ["error: Failed to load resource: net::ERR_FAILED", "dialog: "]
+    assert set(chromium.complaints) == {"error: Failed to load resource: net::ERR_FAILED", "dialog: "}
 
 
 def test_a_criterion_or_the_work_vanishes_while_one_types(chromium: Browser, guarded: Node) -> None:
@@ -174,10 +181,12 @@ def test_a_criterion_or_the_work_vanishes_while_one_types(chromium: Browser, gua
     type_keys(page, "3\t\t1.005\tKept")
     renamed = [{**row, "name": row["name"].replace("style", "layout")} for row in CRITERIA["criteria"]]
     assert course.ask("PUT", f"/evaluation/{course.id}/criteria", {"criteria": renamed}).status == 200
-    page.get_by_text("Unsaved input was discarded, because its criterion or work is gone: Ana (style)").wait_for()
+    page.get_by_text("Your points for style, “3”: not saved. This criterion has been removed.").wait_for()
+    press(page, "Discard mine")
     page.get_by_label("layout, out of 4").fill("2")
     page.keyboard.press("Enter")
     wait_open(page, "Ivo")
+    wait_saved(page)
     assert given(course, "Ana") == [(2, None), (1.005, "Kept")]
 
     type_keys(page, "1")
@@ -187,9 +196,10 @@ def test_a_criterion_or_the_work_vanishes_while_one_types(chromium: Browser, gua
     more = [*renamed, {"name": "proof", "max": 2}]
     assert course.ask("PUT", f"/evaluation/{course.id}/criteria", {"criteria": more}).status == 200
     page.get_by_label("proof, out of 2").press("Enter")
-    page.get_by_text("Not saved: the student has no work").wait_for()
+    wait_open(page, "Ivo")
     page.locator(".tools select").select_option(label="Rui")
-    page.get_by_text("is gone: Ivo (layout)").wait_for()
+    page.get_by_text("Your points for layout, “1”: not saved. The student has no work").wait_for()
+    press(page, "Discard mine")
     assert "not saved" not in page.locator(".tools").inner_text() and given(course, "Rui") == [(None, None)] * 3
 
     page.goto(f"http://{guarded.address}/assignment/{course.id}")
