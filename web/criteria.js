@@ -3,7 +3,7 @@
 import { address, button, isolated, make, mark, moment, quiet, table } from './text.js';
 import { ask } from './data.js';
 import { may } from './account.js';
-import { input } from './form.js';
+import { dialog, input } from './form.js';
 import { Drop } from './drop.js';
 
 export const byHand = criteria => criteria.filter(({ name }) => name !== 'tests');
@@ -37,8 +37,20 @@ export const pointsTable = ({ criteria }) =>
 
 export const author = ({ by, at }) => ['Saved', by && [' by ', isolated(by)], ' ' + moment(at)];
 
+const hasName = (rows, { name }) => rows.some(row => !row.name.localeCompare(name, 'en', { sensitivity: 'base' }));
+
+/** Asks before a new name takes the place of a criterion with points. An assignment has a preview for that. */
+async function confirmRenaming({ assignment, criteria = [], projects }, wanted) {
+  const given = Object.values(projects).flatMap(own => byHand(own.criteria ?? []).filter(row => row.points !== null));
+  const lost = criteria.filter(row => !hasName(wanted, row) && hasName(given, row)).map(({ name }) => name);
+  if (assignment || !lost.length || wanted.every(row => hasName(criteria, row))) return;
+  const text = `The points for ${lost.join(', ')} do not move to a new name, so every mark becomes incomplete.`;
+  if (!(await dialog('Rename the criterion?', make('p', {}, isolated(text)), 'Rename', () => {}, 'Cancel')))
+    throw new Error('Nothing has changed.');
+}
+
 /** Resolves to whether the criteria were saved. */
-function setCriteria(edits, id, { criteria = [], scale }) {
+function setCriteria(edits, id, { criteria = [], _run_info: { scale } }) {
   const rows = make('div', { className: 'criteria' });
   const addRow = ({ name = '', max = '' } = {}) => {
     const number = rows.children.length + 1;
@@ -69,11 +81,15 @@ function setCriteria(edits, id, { criteria = [], scale }) {
       rows,
     ],
     'Save',
-    ({ values }) => {
+    async ({ values }) => {
       const others = [...rows.children]
         .map((_, at) => ({ name: values['name' + (at + 1)], max: values['max' + (at + 1)] }))
         .filter(({ name, max }, at) => name || (max && at >= byHand(criteria).length));
       if (!others.length && !criteria.length) throw new Error('Name at least one criterion.');
+      const now = await ask(address('evaluation', id));
+      if (JSON.stringify(now.criteria ?? []) !== JSON.stringify(criteria))
+        throw new Error('Not saved: someone has just changed the criteria. Open this dialog again to see them.');
+      await confirmRenaming(now, others);
       const request = others.length
         ? { method: 'PUT', json: { criteria: [{ name: 'tests', max: values.tests }, ...others] } }
         : { method: 'DELETE' };
@@ -94,14 +110,15 @@ function uploadPoints(edits, id) {
   });
 }
 
-// Returns the button "Mark by hand", items for the menu of marks, and a function that takes each new `criteria` and
-// `scale`. Calls `changed` after a change.
+// Returns the button "Mark by hand", items for the menu of marks, and a function that takes each new document.
+// Calls `changed` after a change.
 export function criteriaCommands(edits, id, changed = () => {}) {
-  let it;
+  const current = () => ask(address('evaluation', id)); // a colleague may have set criteria since the last poll
   const start = button('Mark by hand', async () => {
+    const it = await current();
     if (it.criteria || (await setCriteria(edits, id, it))) location.assign(markingPage(id));
   });
-  const set = button('Criteria …', async () => (await setCriteria(edits, id, it)) && changed());
+  const set = button('Criteria …', async () => (await setCriteria(edits, id, await current())) && changed());
   const upload = button('Upload points …', async () => (await uploadPoints(edits, id)) && changed());
   const download = make(
     'a',
@@ -112,10 +129,9 @@ export function criteriaCommands(edits, id, changed = () => {}) {
   return [
     start,
     [set, download, upload],
-    news => {
-      it = news;
+    ({ criteria }) => {
       start.hidden = set.hidden = !may('evaluate');
-      download.hidden = !it.criteria;
+      download.hidden = !criteria;
       upload.hidden = set.hidden || download.hidden;
     },
   ];
