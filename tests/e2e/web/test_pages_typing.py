@@ -203,7 +203,7 @@ def test_criteria_change_while_one_types(chromium: Browser, node: Node) -> None:
 
 @pytest.mark.soak
 def test_a_refusal_is_at_its_field(chromium: Browser, node: Node) -> None:
-    page = Class(node, **dict.fromkeys("abcdef", 4)).open(chromium)
+    page = Class(node, a=4, b=4, c=4, d=4, e=4, f=4).open(chromium)
     page.set_viewport_size({"width": 1280, "height": 800})
     type_keys(page, "9" + "\t\t1" * 5 + "\n")
     refusal = page.locator(".criteria > div").first.locator(".wrong:not(:empty)")
