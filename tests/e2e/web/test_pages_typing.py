@@ -317,5 +317,4 @@ def test_two_windows_on_two_nodes(chromium: Browser, tmp_path: pathlib.Path, see
 
         mesh[0].wait_done(again)
         wait_for(agree, "both windows agree with the node", 60, lambda: str(found))
-        print("NOTICES", len(course.stored()), [p.locator(".notices p").all_text_contents() for p in pages])
         chromium.check_quiet(409, 422)
