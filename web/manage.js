@@ -224,7 +224,7 @@ export function commands(id, changed, ...grading) {
       }
       doc = news;
       if ((criteria || !isSuite(doc)) && markByHand?.parentNode === null) element.prepend(markByHand);
-      offerCriteria?.({ criteria, scale: doc._run_info.scale });
+      offerCriteria?.(doc);
       stop.hidden = finished(doc);
       late.disabled = marking.disabled = !finished(doc);
       again.disabled =

@@ -19,7 +19,7 @@ import {
   view,
   warning,
 } from './text.js';
-import { ask, latest, repeat, seriesOf } from './data.js';
+import { ask, isTransient, latest, repeat, seriesOf } from './data.js';
 import { explain, field, Form } from './form.js';
 import { finished } from './attention.js';
 import { author, byHand } from './criteria.js';
@@ -448,7 +448,7 @@ export async function marking(main, id) {
         isStuck = false;
       }
     } catch (error) {
-      if (!(error instanceof TypeError || error.status >= 500)) throw error;
+      if (!isTransient(error)) throw error;
       isStuck = true;
       drawNotices();
     } finally {
