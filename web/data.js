@@ -163,11 +163,11 @@ export async function earlier(doc) {
     .slice(0, 5);
 }
 
-/** The id of the first evaluation of a class as `origin`, and its `reruns`, newest first. */
+/** The id of the first evaluation of a class as `origin`, and its `reruns` that were not stopped, newest first. */
 export async function seriesOf({ id, name }) {
   const { items } = await ask('/evaluation?' + new URLSearchParams({ name, limit: 1000 }), { isQuiet: true });
   const origin = items.find(item => item.id === id)?.origin ?? id;
-  return { origin, reruns: items.filter(item => item.origin === origin) };
+  return { origin, reruns: items.filter(item => item.origin === origin && item.status !== 'cancelled') };
 }
 
 // Returns the id of the newest evaluation of the same class, or false if that is `doc` itself.

@@ -120,7 +120,7 @@ export class Form {
 }
 
 // A Form above the page. It closes after `work`, unless that returns true. Resolves to whether `work` has closed it.
-// Once the user has typed into it, Escape no longer closes it.
+// Once the user has typed into it, Escape no longer closes it, unless it asks for a password.
 export const dialog = (title, parts, verb, work, leave = 'Close') =>
   new Promise(resolve => {
     if ([...document.querySelectorAll('dialog[open]')].some(open => open.ariaLabel === title))
@@ -138,7 +138,7 @@ export const dialog = (title, parts, verb, work, leave = 'Close') =>
       form.wrong.textContent = `Your input is not saved. “${leave}” discards it.`;
     };
     box.oninput = ({ target }) => {
-      if (['file', 'checkbox', 'radio'].includes(target.type)) return;
+      if (['file', 'checkbox', 'radio'].includes(target.type) || box.querySelector('[type=password]')) return;
       box.oncancel = keepDraft;
       // Browsers do not let a page prevent two `cancel` events in a row.
       box.onkeydown = event => void (event.key === 'Escape' && keepDraft(event));

@@ -121,6 +121,7 @@ export async function marking(main, id) {
   const facts = make('div', { className: 'facts' });
   const boxes = make('div', { className: 'criteria' });
   const status = make('div', { className: 'said quiet', role: 'status' });
+  const end = make('div', { className: 'said', role: 'status', tabIndex: -1 });
   const pane = make('div');
   const notices = make('div', { className: 'notices', role: 'alert' });
   const discard = button('Discard my input', () => forget(drafts.of(student)));
@@ -131,6 +132,7 @@ export async function marking(main, id) {
   const form = new Form('Points', [heading, facts, boxes], 'Save and next', save, [discard, confirm]);
   form.element.append(
     quiet(make('kbd', {}, 'Enter'), ' saves, ', make('kbd', {}, 'Shift+Enter'), ' begins a new line'),
+    end,
     status,
     notices,
   );
@@ -157,6 +159,7 @@ export async function marking(main, id) {
     desk,
   );
 
+  let last; // the node's last response
   let students = [];
   let byProject;
   let student; // who is open; not among `students` if the work has vanished since
@@ -347,7 +350,7 @@ export async function marking(main, id) {
   function open(wanted, takesFocus) {
     student = wanted;
     setView('by-hand', student.project);
-    for (const { wrong } of fields) fill(wrong);
+    for (const element of [end, ...fields.map(({ wrong }) => wrong)]) fill(element);
     drawStudent(true);
     if (!takesFocus) return;
     const all = fields.filter(one => one.kind === 'points' && isOwn(one));
@@ -376,6 +379,8 @@ export async function marking(main, id) {
   }
 
   function show(news) {
+    // A redraw ends a selection. It is needed without news only for a field that waits for the cursor to leave.
+    if (last === (last = news) && fields.every(one => isStored(student, one, one.seen))) return;
     if (!run.assignment && run.id !== (run = news).id) {
       history.replaceState(null, '', (back.href = address('run', run.id)) + location.search);
       fill(newer, 'This class has been run again. The page now shows the new results.');
@@ -462,7 +467,8 @@ export async function marking(main, id) {
     for (const entry of entries) {
       const { max } = rowOf(student, entry);
       const points = entry.kind === 'points' ? +normalised(entry.kind, entry.text) : 0;
-      entry.wrong = points >= 0 && points <= max ? undefined : `Enter a number from 0 to ${max}.`;
+      const isNumber = entry.kind !== 'points' || /^\d*[.,]?\d*$/.test(entry.text.trim());
+      entry.wrong = isNumber && points <= max ? undefined : `Enter a number from 0 to ${max}.`;
     }
     const refused = fields.find(one => entries.some(entry => isAt(student.project, one)(entry) && problem(entry)));
     if (refused || !ownerOf(student)) {
@@ -475,7 +481,17 @@ export async function marking(main, id) {
       own.add(entry.name);
     }
     drafts.replace([]);
-    open(next() ?? student, true);
+    const following = next();
+    open(following ?? student, true);
+    if (!following && criteria.some(row => !isOwn(row))) {
+      fill(
+        end,
+        'Everybody has points for ',
+        isolated([...own].join(', ')),
+        '. The other criteria are left as they are.',
+      );
+      end.focus(); // a further number must not replace the last one
+    }
     flush();
   }
 

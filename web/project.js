@@ -139,7 +139,7 @@ export function project(main, id, name) {
     if (!grading.isConnected) fill(actions, menu('Marks and feedback', [grading]));
   }
 
-  let source, tallied;
+  let source, tallied, drawn;
   function show(doc) {
     const own = doc.projects[name];
     const label = labels(doc.projects);
@@ -149,6 +149,9 @@ export function project(main, id, name) {
       withheld,
       warnings: all.filter(({ path, kind }) => path === name || (!doc.projects[path] && kind !== 'marks-incomplete')),
     });
+    // A classmate's points must not end a selection or take the focus.
+    const parts = [own, doc.module_results?.[name], doc.name, doc.status, withheld];
+    if (own && finished(doc) && drawn === (drawn = JSON.stringify(parts))) return;
     adjusted.hidden = body.hidden = why.hidden = !own;
     if (!own) return void fill(about, lookFor(doc, name, label));
     const names = Object.keys(doc.projects).sort((a, b) => byName(label(a), label(b)));

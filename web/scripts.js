@@ -2,6 +2,7 @@
 // stores no result, so the tab's history entry keeps it, which has more room than sessionStorage.
 import { duration, fill, make, pre, quiet, state, warningsOf } from './text.js';
 import { ask } from './data.js';
+import { session } from './account.js';
 import { Form, formData } from './form.js';
 import { editor } from './editor.js';
 
@@ -42,9 +43,9 @@ export function scripts(main) {
     const body = formData({ file: new File([code.area.value], 'script.py'), stdin: stdin.area.value });
     const response = await ask('/execute', { method: 'POST', body });
     show(response);
-    history.replaceState(response, '');
+    history.replaceState({ user: session.user, response }, '');
   });
-  if (history.state) show(history.state);
+  if (history.state && history.state.user === session.user) show(history.state.response);
   fill(
     main,
     make('h1', {}, 'Run a script'),

@@ -242,3 +242,16 @@ def test_namesakes_and_small_controls(chromium: Browser, node: Node, tmp_path: p
     said = page.locator("dialog p", has_text="No mark (2)").inner_text()
     assert all(f"Ana Silva ({project})" in said for project in node.evaluation(id)["projects"]), said
     chromium.check_quiet()
+
+
+@pytest.mark.soak
+def test_a_stopped_rerun_supersedes_nothing(chromium: Browser, node: Node) -> None:
+    id = new_class(node)
+    endless = zips.of_files({"test_waits.py": "import time\ndef test_waits(): time.sleep(600)\n"})
+    kind, body = form([("tests", "tests.zip", "application/zip", endless)])
+    stopped = node.request("POST", f"/evaluation/{id}/rerun?force=1", body, {"Content-Type": kind}).json()["id"]
+    node.request("DELETE", f"/evaluation/{stopped}")
+    assert node.wait_done(stopped)["status"] == "cancelled"
+    page = open_finished(chromium, node, id)
+    page.get_by_text("Marks and feedback").click()
+    assert b"Rui Costa" in download(page, "Marks for Canvas")

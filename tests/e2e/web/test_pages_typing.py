@@ -214,11 +214,15 @@ def test_a_refusal_is_at_its_field(chromium: Browser, node: Node) -> None:
 
 @pytest.mark.soak
 def test_a_marker_stays_with_one_criterion(chromium: Browser, node: Node) -> None:
-    page = Class(node, layout=20, essay=20).open(chromium)
+    course = Class(node, layout=20, essay=20)
+    page = course.open(chromium)
     for student in "Ana", "Ivo", "Zoe":
         type_keys(page, "1\n")
         page.get_by_role("status").get_by_text(student).wait_for()
-    assert open_student(page) == "Zoe" and page.locator("label:has(:focus)").inner_text() == "layout, out of 20"
+    page.get_by_text("Everybody has points for layout.").wait_for()
+    type_keys(page, "4\n")
+    wait_saved(page)
+    assert open_student(page) == "Zoe" and list(course.stored().values()) == [1, 1, 1]
 
 
 @pytest.mark.soak
@@ -318,3 +322,16 @@ def test_two_windows_on_two_nodes(chromium: Browser, tmp_path: pathlib.Path, see
         mesh[0].wait_done(again)
         wait_for(agree, "both windows agree with the node", 60, lambda: str(found))
         chromium.check_quiet(409, 422)
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("address, selector", [("?by-hand", "form h2"), ("/Ana", ".points tbody th")])
+def test_polls_keep_what_has_not_changed(chromium: Browser, node: Node, address: str, selector: str) -> None:
+    course = Class(node, layout=20)
+    page = chromium.open(f"http://{node.address}/run/{course.id}{address}")
+    text = page.locator(selector + " bdi").first.element_handle()
+    if address == "/Ana":
+        course.put("points/Ivo", {"points": {"layout": 1}})
+    for _ in range(3):
+        page.wait_for_event("response", lambda response: response.url.endswith(f"/evaluation/{course.id}"))
+    assert text.evaluate("element => element.isConnected")
