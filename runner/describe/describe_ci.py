@@ -14,11 +14,11 @@ from describe_job import (
     Command, Installs, Named, find_checkout, find_invocation, list_commands, list_named, read_installs,
 )
 from describe_places import is_within
-from describe_project import TOP, Project, strings
+from describe_project import TOP, Project, abbreviate_list, strings
 from describe_reader import mask_credentials
 from describe_request import Request, extras_of, groups_of
 from describe_rows import Row, package_names
-from describe_services import has_only_supported
+from describe_services import rank_services
 from describe_tests import find_pytest_settings, pytest_settings
 from describe_workflow import Job, find_test_jobs
 
@@ -27,6 +27,9 @@ HARMLESS = re.compile(r"(-s|--(capture|cov-config|no-cov|cache-clear|full-trace|
                       r"|code-highlight|rootdir"
                       r"|log-(cli|file|format|date)[\w-]*|(json|md)[\w-]*))=.*|-o=(junit|log|console)_.*"
                       r"|-p=no:(cacheprovider|sugar)|--cov-fail-under=0")
+
+
+JobCommands = Tuple[Job, List[Command]]
 
 
 class Ci(NamedTuple):
@@ -38,14 +41,12 @@ class Ci(NamedTuple):
     named: Sequence[Named]       # `installs` lacks these
     whole_lists: Sequence[str]   # those of `installs.files` that it installs in any case
     all_pythons: Sequence[int]   # minor versions, of all jobs that must pass
+    peers: Sequence[JobCommands]  # the other test jobs that must pass for every change
 
     @property
     def calls_runner(self) -> bool:
         """Whether it calls pytest or the like itself, and not through tox or a script."""
         return any(command.rank == 2 for command in self.commands)
-
-
-JobCommands = Tuple[Job, List[Command]]
 
 
 def read_arguments(command: Command, call: Invocation) -> List[Argument]:
@@ -86,13 +87,20 @@ def selects_few(command: Command) -> bool:
                for each in (read_arguments(command, call) if call else ()))
 
 
+def select_modules(project: Project, commands: List[Command], modules: List[str]) -> List[str]:
+    """Returns the `modules` in the paths of a job's test runners. For a job that has only scripts, returns the modules
+    in the folders in which they start."""
+    paths = [path for each in commands if each.rank and each.rank == commands[-1].rank
+             for path in each.rank == 2 and list_paths(each) or [each.locate(".")]]
+    return [module for module in modules if any(is_within(os.path.join(project.root, module), path) for path in paths)]
+
+
 def select_main_jobs(project: Project, jobs: List[JobCommands], modules: List[str]) -> List[JobCommands]:
-    """Returns the jobs that must pass and run the most `modules`. Those that test every change on Linux, and not
-    just a selection, come first."""
-    def count_modules(commands: List[Command]) -> int:
-        paths = [path for each in commands if each.rank for path in each.rank == 2 and list_paths(each) or
-                 [each.locate(".")]]
-        return sum(any(is_within(os.path.join(project.root, module), path) for path in paths) for module in modules)
+    """Returns the jobs that must pass and run the most `modules`; a script runs none. Those that test every change on
+    Linux, and not just a selection, come first."""
+    def count_modules(commands: List[Command]) -> Tuple[int, int, int]:
+        count = len(select_modules(project, commands, modules))
+        return count if commands[-1].rank == 2 else 0, count, commands[-1].rank
 
     jobs = [(job, commands) for job, commands in jobs if commands and not job.may_fail]
     jobs = [(job, commands) for job, commands in jobs if not job.is_side and
@@ -108,9 +116,10 @@ def list_declared_pythons(main: List[JobCommands]) -> List[int]:
     return sorted({minor for job, _ in main for minor in job.pythons})
 
 
-def find_ci(project: Project, owner: Project, modules: List[str], requested: List[Row]) -> Optional[Ci]:
+def find_ci(project: Project, owner: Project, modules: List[str], requested: List[Row],
+            startable: Set[str]) -> Optional[Ci]:
     """`owner` is the folder that has the project's lists of packages, and `modules` are its tests. The `requested`
-    requirements replace those of the job."""
+    requirements replace those of the job. The `startable` servers break a tie between jobs."""
     def is_near(job: Job, commands: List[Command]) -> bool:
         return find_checkout(project, job) == project.root or \
             any(each.rank == commands[-1].rank and covers(project, each) for each in commands)
@@ -120,7 +129,7 @@ def find_ci(project: Project, owner: Project, modules: List[str], requested: Lis
     if not jobs:
         return None
     main = select_main_jobs(project, jobs, modules)
-    job, commands = min(main, key=lambda pair: not has_only_supported(pair[0])) if main else jobs[0]
+    job, commands = max(main, key=lambda pair: rank_services(pair[0], startable)) if main else jobs[0]
     extras = list(extras_of(owner))
     note_count = len(owner.notes)
     groups = list(groups_of(owner))
@@ -133,7 +142,8 @@ def find_ci(project: Project, owner: Project, modules: List[str], requested: Lis
                              in ("", os.path.dirname(commands[-1].words[0]))], owner.root, [], [])
     return Ci(job, commands, installs._replace(packages=others), list_declared_pythons(main),
               [each for each in named if each.row.name not in package_names(requested)], certain.files,
-              sorted({minor for each, _ in jobs if not each.may_fail for minor in each.pythons}))
+              sorted({minor for each, _ in jobs if not each.may_fail for minor in each.pythons}),
+              [(each, its) for each, its in jobs if its and each is not job and not (each.may_fail or each.is_side)])
 
 
 def find_import_path(project: Project, ci: Ci) -> Dict[str, str]:
@@ -153,6 +163,17 @@ def note_script(project: Project, ci: Ci) -> None:
         words = [word for word in ci.commands[-1].words if not re.match(r"\w+=", word)]  # A value may be a secret.
         project.note("the job %s of %s runs `%s`, which is not read; pytest runs with the project's settings" % (
             ci.job.name, ci.job.file, mask_credentials(" ".join(words)).replace("$VALUE", "…")))
+
+
+def note_peers(project: Project, ci: Ci, modules: List[str]) -> None:
+    """Names the `modules` that only other jobs run."""
+    seen = set(select_modules(project, ci.commands, modules))
+    for job, commands in ci.peers:
+        others = set(select_modules(project, commands, modules) if commands[-1].rank == 2 else ()) - seen
+        seen |= others
+        if others:
+            project.note("the tests in %s of the job %s of %s run with the settings of the job %s" % (
+                abbreviate_list(sorted(others)), job.name, job.file, ci.job.name))
 
 
 def list_extras(project: Project, ci: Ci, listed: Set[str]) -> List[str]:

@@ -6,7 +6,7 @@ from describe_above import note_modules_above
 from describe_advice import find_advice
 from describe_backend import find_metadata
 from describe_build import choose_tag, find_build, name_versions
-from describe_ci import Ci, find_ci, find_import_path, note_options, note_paths, note_script
+from describe_ci import Ci, find_ci, find_import_path, note_options, note_paths, note_peers, note_script
 from describe_date import find_date, minor_of
 from describe_django import find_django_path, note_steps
 from describe_given import (
@@ -27,7 +27,7 @@ from describe_requirements import own_dependencies
 from describe_result import Description, Source, Tests
 from describe_rows import Row, package_names
 from describe_run import find_run, find_tests, manifest_command, note_load_tests, own_metadata
-from describe_services import Services, find_services
+from describe_services import Services, find_services, list_startable
 from describe_settings import Settings, read_settings
 from describe_setup import find_migration, find_setup
 from describe_simple import count_source_bytes, is_simple
@@ -105,7 +105,8 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
     candidates, is_cut = find_candidates(project, settings)
 
     owner = project.enter(project.lender) if project.lender else project  # of the lists of packages
-    ci = find_ci(project, owner, candidates, asked.packages) if installs_all else None
+    startable = list_startable(testmesh.services, asked)
+    ci = find_ci(project, owner, candidates, asked.packages, startable) if installs_all else None
     lists = choose_lists(owner, tox, ci, detects_packages, installs_all)
     follows_given = asked.given and follows_given_list(project)
     lists = put_given_first(project, lists) if follows_given else lists
@@ -164,6 +165,7 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
     listed = package_names(lists.longest_first()[0].rows)
     if ci and not tox:
         note_paths(project, asked, ci, listed, modules)
+        note_peers(project, ci, modules)
     if ci and not tox and not asked.has_arguments:
         note_options(project, ci, settings["addopts"], run["env"])
     if ci and not asked.has_arguments and not find_file(project):

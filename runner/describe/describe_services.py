@@ -6,7 +6,7 @@ ports, so that the project's settings work unchanged.
 """
 import os
 import re
-from typing import Any, Dict, List, NamedTuple, Optional, Tuple
+from typing import Any, Dict, List, NamedTuple, Optional, Set, Tuple
 from urllib.parse import quote
 
 from describe_request import Request
@@ -133,8 +133,17 @@ def server_of(image: str) -> Optional[Server]:
     return next((server for server in SERVERS if re.fullmatch(server.images, image_name(image))), None)
 
 
-def has_only_supported(job: Job) -> bool:
-    return all(server_of(service.image) for service in job.services)
+def list_startable(key: Optional[str], request: Request) -> Set[str]:
+    """Returns the servers that start if a job has them. `key` is as for find_services()."""
+    names = [server.name for server in SERVERS] if key is None else read_names(key) + request.services
+    return set(names) - set(request.absent_services)
+
+
+def rank_services(job: Job, startable: Set[str]) -> int:
+    """Returns the number of the job's servers if they all start, -1 if one is not supported, and otherwise 0."""
+    servers = [server_of(service.image) for service in job.services]
+    names = {server.name for server in servers if server}
+    return -1 if None in servers else len(names) if names <= startable else 0
 
 
 def list_unstarted(job: Job, values: Dict[str, str], services: Services, request: Request) -> List[str]:

@@ -31,6 +31,10 @@ ECHO_GROUP = re.compile(r"(?m)^ *\{ *\n((?: *echo .*\n)+) *\} +GITHUB_ENV")
 UV_PYTHON = re.compile(r"""\buv .*?(?:--python|-p)[ =]["']?(3\.\d[\w.]*|\$\{\{.*?\}\})""")
 UV_SETUP = re.compile(r"\buv (sync|venv|pip) ")
 ON_CHANGES = ("push", "pull_request", "pull_request_target", "merge_group", "workflow_call")
+# The terms of a condition, in lower case and without whitespace, that only a manual, scheduled or release event meets.
+SIDE_EVENT = re.compile(r"""github\.event_name==E|E==github\.event_name|contains\(fromjson\('\[(E,?)+\]'\),"""
+                        r"github\.event_name\)|github\.event\.(schedule|inputs\.[\w-]+)(=='[^']+')?"
+                        .replace("E", """['"](workflow_dispatch|repository_dispatch|schedule|release)['"]"""))
 PYTHON_IMAGE = re.compile(r"(?:.*/)?python:(.+)")
 WORKSPACE = "${{ github.workspace }}"
 # Commands that may mention a test tool without running it.
@@ -237,10 +241,22 @@ def read_variables(levels: Sequence[object], step: Step, before: Sequence[Step],
     return run_assignments(step, env, handed_on)
 
 
+def excludes_changes(condition: str) -> bool:
+    """Whether a job's `if` is false for every push and pull request. A term that is not understood may be true."""
+    def is_false(text: str) -> bool:
+        return all("false" in part.split("&&") for part in text.split("||"))
+
+    text = SIDE_EVENT.sub("false", re.sub(r"\$\{\{|\}\}|\s", "", condition[:VALUE_MAX].lower()))
+    text = re.sub(r"'[^']*'", "text", text)
+    for _ in range(DEPTH_MAX):
+        text = re.sub(r"\(([^()]*)\)", lambda inner: "false" if is_false(inner[1]) else "unknown", text)
+    return is_false(text)
+
+
 def is_side_job(workflow: Dict[str, Any], job: Dict[str, Any]) -> bool:
     events = list(table(workflow, "on")) or strings(workflow.get("on"))
     return any(label.lower().startswith(("windows", "macos")) for label in strings(job.get("runs-on"))) or \
-        bool(events) and set(events).isdisjoint(ON_CHANGES)
+        bool(events) and set(events).isdisjoint(ON_CHANGES) or excludes_changes(text_of(job, "if"))
 
 
 def github_jobs(file: str, workflow: Dict[str, Any], is_as_author: bool) -> Iterator[Ranked]:

@@ -142,7 +142,7 @@ def test_no_note_denies_an_installed_list(tmp_path: Path) -> None:
 @pytest.mark.parametrize("main, side, wanted", [
     ("3.12", "steps: [{with: {python-version: 3.11}}, {run: cd tests && pytest}]", "3.12"),
     ("3.9", "continue-on-error: true, steps: [{with: {python-version: 3.12}}, {run: pytest}]", "3.9"),
-    ("3.9", "steps: [{with: {python-version: 3.11}}, {run: make test}]", "3.11")])
+    ("3.9", "steps: [{with: {python-version: 3.11}}, {run: make test}]", "3.9")])
 def test_a_side_job_does_not_choose_the_python(tmp_path: Path, main: str, side: str, wanted: str) -> None:
     write(tmp_path, {".github/workflows/a.yml": "jobs: {side: {%s}}" % side})
     assert with_job(tmp_path, "with: {python-version: %s}" % main, "run: pytest")["python"] == wanted

@@ -56,6 +56,49 @@ def test_a_nightly_job_is_not_the_main_one(tmp_path: Path, events: Any, is_main:
     assert list_packages(found) == ("six==1" if is_main else "six==2")
 
 
+@pytest.mark.parametrize("condition, is_main", [
+    (False, False), ("${{ false }}", False), ("false && github.ref == 'a'", False),
+    ("github.event_name == 'workflow_dispatch'", False), ("${{ 'release' == github.event_name }}", False),
+    ("always() && (github.event_name == 'schedule' ||\n github.event_name == 'workflow_dispatch')", False),
+    ("""contains(fromJSON('["schedule", "release"]'), github.event_name)""", False),
+    ("github.event.schedule == '0 3 * * *'", False), ("github.event.inputs.live == 'true'", False),
+    (True, True), ("github.event_name != 'schedule'", True), ("!(github.event_name == 'schedule')", True),
+    ("github.event_name == 'schedule' || github.ref == 'refs/heads/main'", True),
+    ("github.event_name == 'schedule' && github.repository == 'a/b' || github.event_name != 'schedule'", True),
+    ("""contains(fromJSON('["schedule", "push"]'), github.event_name)""", True),
+    ("github.event.pull_request.draft == false", True), ("github.event.inputs.skip == ''", True),
+    ("!contains(github.event.head_commit.message, 'a && false && (b')", True), ("((", True)])
+def test_a_job_that_no_change_starts_is_not_the_main_one(tmp_path: Path, condition: Any, is_main: bool) -> None:
+    found = with_jobs(tmp_path, job("pytest", env={"MODE": "a"}, **{"if": condition}), job("pytest"))
+    assert ("MODE" in variables(found)) == is_main
+
+
+@pytest.mark.parametrize("jobs, wanted", [
+    ([job("pip install six==1", "make test-web"), job("pip install six==2", "pytest tests/old")], "six==2"),
+    ([job("pip install six==1", "./test.sh", "pytest tests/old"), job("pip install six==2", "pytest tests")], "six==2"),
+    ([job("pip install six==1", "cd tests/old && make test"), job("pip install six==2", "make test")], "six==2")])
+def test_a_script_runs_no_modules(tmp_path: Path, jobs: Any, wanted: str) -> None:
+    assert list_packages(with_jobs(tmp_path, *jobs, files={"tools/test_c.py": ""})) == wanted
+
+
+@pytest.mark.parametrize("command, flags, files, is_main", [
+    ("pytest", "", {}, True), ("pytest tests/old", "", {}, False), ("make test", "", {}, False),
+    ("pytest", "--absent-service=postgresql", {}, False),
+    ("pytest", "", {"testmesh.ini": "[testmesh]\nservices = none\n"}, False)])
+def test_services_that_start_break_a_tie(tmp_path: Path, command: str, flags: str, files: Any, is_main: bool) -> None:
+    found = with_jobs(tmp_path, job("pytest", env={"MODE": "a"}), job(command, env={"MODE": "b"}, **POSTGRES),
+                      files=files, flags=f"{FLAGS} {flags}")
+    assert variables(found)["MODE"] == "ab"[is_main] and not found.get("repair")
+
+
+@pytest.mark.parametrize("other, is_named", [
+    (job("pytest tests/test_a.py"), True), (job("pytest tests/old"), False), (job("make test"), False),
+    (job("pytest tests/test_a.py", **{"if": False}), False)])
+def test_a_note_names_the_job_of_other_modules(tmp_path: Path, other: Any, is_named: bool) -> None:
+    found = with_jobs(tmp_path, job("pytest tests/old"), other)
+    assert ("tests/test_a.py of the job job1 of" in str(found["notes"])) == is_named
+
+
 @pytest.mark.parametrize("command", ["nosetests -v", "python -m nose2"])
 def test_nose_makes_a_test_job(tmp_path: Path, command: str) -> None:
     assert with_jobs(tmp_path, job("pip install nose2", command, **POSTGRES))["services"]
