@@ -11,7 +11,8 @@ from describe_command import (
     DJANGO_REPORTING, VALUED_DJANGO, Argument, Invocation, read_pytest, split_arguments, split_commands,
 )
 from describe_job import (
-    Command, Installs, Named, find_checkout, find_invocation, list_commands, list_named, read_installs,
+    Command, Installs, Named, Upgrade, find_checkout, find_invocation, is_beside, list_commands, list_named,
+    list_upgrades, read_installs,
 )
 from describe_places import is_within
 from describe_project import TOP, Project, abbreviate_list, strings
@@ -40,6 +41,7 @@ class Ci(NamedTuple):
     declared_pythons: List[int]  # minor versions, of this job and of others
     named: Sequence[Named]       # `installs` lacks these
     whole_lists: Sequence[str]   # those of `installs.files` that it installs in any case
+    upgrades: Sequence[Upgrade]
     all_pythons: Sequence[int]   # minor versions, of all jobs that must pass
     peers: Sequence[JobCommands]  # the other test jobs that must pass for every change
 
@@ -137,11 +139,11 @@ def find_ci(project: Project, owner: Project, modules: List[str], requested: Lis
     installs = read_installs(commands, owner.root, extras, groups)
     named = list_named(commands, owner.root)
     others = [row for row in installs.packages if row not in [each.row for each in named]]
-    # A program in another folder, such as .lint/bin/pip, installs into another environment.
-    certain = read_installs([each for each in commands if not each.is_conditional and os.path.dirname(each.words[0])
-                             in ("", os.path.dirname(commands[-1].words[0]))], owner.root, [], [])
+    certain = read_installs([each for each in commands if not each.is_conditional and is_beside(each, commands[-1])],
+                            owner.root, [], [])
     return Ci(job, commands, installs._replace(packages=others), list_declared_pythons(main),
               [each for each in named if each.row.name not in package_names(requested)], certain.files,
+              list_upgrades(commands, owner.root),
               sorted({minor for each, _ in jobs if not each.may_fail for minor in each.pythons}),
               [(each, its) for each, its in jobs if its and each is not job and not (each.may_fail or each.is_side)])
 

@@ -6,11 +6,11 @@ list (node/prepare/setup.h).
 """
 import os
 from dataclasses import replace
-from typing import Dict, Iterator, List, Optional, Sequence, Set
+from typing import Dict, Iterator, List, Optional, Sequence, Set, Tuple
 
 from describe_ci import Ci, list_extras
 from describe_developers import select_needed
-from describe_job import Named
+from describe_job import Installs, Named
 from describe_project import Project, find_workspace, normalise, strings, table
 from describe_request import groups_of
 from describe_requirements import ListBuilder, PackageList, dependency_groups, expand_group, own_dependencies
@@ -179,13 +179,43 @@ def find_named(project: Project, fullest: PackageList, ci: Ci) -> Optional[Packa
     return extend(project, without_versions(fullest, replaced), lines)
 
 
+def find_upgraded(project: Project, ci: Ci) -> Tuple[Set[Tuple[str, object]], List[Row]]:
+    """Returns the names and versions that the job's upgrades discard, and the requirements of those upgrades."""
+    def read(installs: Installs) -> List[Row]:
+        lists = (read_list(project, os.path.relpath(path, project.root)).rows if path else
+                 own_dependencies(project).base for path in installs.files)
+        return [*installs.packages, *(row for rows in lists for row in rows if row.name)]
+
+    stale: Set[Tuple[str, object]] = set()
+    wanted: List[Row] = []
+    for upgrade in ci.upgrades:
+        # An upgrade of the project leaves its dependencies as they are.
+        own = [row for row in read(upgrade.own._replace(files=list(filter(None, upgrade.own.files)))) if not row.marker]
+        names, since = package_names(own), read(upgrade.since) if own else []
+        old = [row for row in read(upgrade.before) if row.versions and row.name in names and
+               not any((other.name, other.versions) == (row.name, row.versions) for other in since)] if own else []
+        stale.update((row.name, row.versions) for row in old)
+        wanted += [row for row in own if row.name in package_names(old) and
+                   not any(conflicts(row, other) for other in since if other.name == row.name)]
+    return stale, [row for row in wanted if (row.name, row.versions) not in stale]
+
+
 def find_whole(project: Project, fullest: PackageList, ci: Ci) -> Optional[PackageList]:
     """Returns `fullest` with all rows of the lists that the job always installs, or None if they change nothing. Their
-    versions replace conflicting ones, unless a later list of the job conflicts too, or a command names the package."""
+    versions replace conflicting ones, unless a later list of the job conflicts too, or a command names the package.
+    No list narrows a package that a later command upgrades."""
     lines = ListBuilder(project)
+    stale, upgraded = find_upgraded(project, ci)
+
+    def release(rows: Sequence[Row]) -> Rows:
+        return tuple(row.without_versions() if (row.name, row.versions) in stale else row for row in rows)
+
+    if release(fullest.rows) != fullest.rows and "uv.lock" not in fullest.files:
+        fullest = replace(fullest, rows=release(fullest.rows))
+        lines.put_list(upgraded, "the upgrades of " + ci.job.file)
     named = {row.name for row, is_last in choose_named(project, fullest.rows, ci).items() if is_last and row.versions}
     names = [os.path.relpath(path, project.root) for path in ci.whole_lists]
-    listed = [read_list(project, name).rows for name in names]
+    listed = [release(read_list(project, name).rows) for name in names]
     last = {row.name: (at, row) for at, rows in enumerate(listed) for row in rows if row.versions and not row.marker}
     for at, name in enumerate(names):
         rows = [row for row in listed[at] if row.name not in named and not is_satisfied(row, fullest.rows) and

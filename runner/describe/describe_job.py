@@ -9,6 +9,7 @@ from describe_rows import Row, package_names, parse_row
 from describe_workflow import WORKFLOWS, Job, rank_script
 
 ALL = ":all"  # stands for every extra or group, as in PDM
+UPGRADES_MAX = 8  # of one job
 PACKAGE = re.compile(r"[A-Za-z0-9][\w.-]*(?<!\.whl)(?<!\.gz)(?<!\.txt)(\[[\w, -]*\])?\s*([<>=!~][\w.*,<>=!~ ]+)?")
 LOCAL_EXTRAS = re.compile(r"((?:[.$]|.*/).*)\[([\w, .-]+)\]")  # .[web], ./app[web], dist/a.whl[web]
 TOOLS = ("pip", "wheel", "build", "uv", "poetry", "pdm", "hatch", "pipenv", "flit", "tox", "nox")
@@ -60,6 +61,13 @@ class Installs(NamedTuple):
     files: Sequence[str] = ()     # absolute paths of lists
     extras: Sequence[str] = ()
     groups: Sequence[str] = ()
+
+
+class Upgrade(NamedTuple):
+    """A command such as `pip install -U`, and all that the job installs around it. The file "" is the project."""
+    before: Installs
+    own: Installs
+    since: Installs  # includes `own`
 
 
 def find_checkout(project: Project, job: Job) -> str:
@@ -145,21 +153,54 @@ def read_installs(commands: List[Command], root: str, extras: List[str], groups:
     return Installs(*(list(dict.fromkeys(values)) for values in found.values()))
 
 
+def is_plain(command: Command) -> bool:
+    """Whether the command certainly runs, and installs from the usual index for the tests."""
+    _, action, words = find_installer(command.words)
+    return not command.is_conditional and bool(PLAIN_START.match(" ".join(command.words))) and \
+        (action == "run" or all(PLAIN_OPTION.fullmatch(word) for word in words if word.startswith("-")))
+
+
+def is_upgrade(command: Command) -> bool:
+    return any(re.fullmatch(r"-[qv]*U\w*|--upgrade", word) for word in find_installer(command.words)[2])
+
+
+def installs_project(command: Command) -> bool:
+    tool, action, words = find_installer(command.words)
+    return any(re.match(r"-e|--editable|\.", word) for word in words) if tool == "pip" else \
+        action in ("install", "sync", "run")
+
+
+def until_tests(commands: List[Command]) -> List[Command]:
+    """Returns the commands up to and including the first run of the tests."""
+    return commands[:next((at + 1 for at, each in enumerate(commands) if each.rank == commands[-1].rank), 0)]
+
+
 def list_named(commands: List[Command], root: str) -> List[Named]:
     """Returns the requirements of plain commands up to the first run of the tests, in their order."""
     found: List[Named] = []
-    for command in commands:
-        installs, (tool, action, words) = read_installs([command], root, [], []), find_installer(command.words)
-        is_plain = PLAIN_START.match(" ".join(command.words)) and \
-            (action == "run" or all(PLAIN_OPTION.fullmatch(word) for word in words if word.startswith("-")))
-        if is_plain and not command.is_conditional:
-            found += [Named(row, [], not {"-U", "--upgrade"}.isdisjoint(words)) for row in installs.packages]
+    for command in until_tests(commands):
+        installs = read_installs([command], root, [], [])
+        if is_plain(command):
+            found += [Named(row, [], is_upgrade(command)) for row in installs.packages]
         if "uninstall" in command.words and not command.is_conditional:
             found = [each for each in found if each.row.name not in package_names(map(parse_row, command.words))]
-        has_project = any(re.match(r"-e|--editable|\.", word) for word in words) if tool == "pip" else \
-            action in ("install", "sync", "run")
         for each in found:
-            each.later_lists.extend([*installs.files, *[""] * has_project])
-        if command.rank == commands[-1].rank:
-            break
+            each.later_lists.extend([*installs.files, *[""] * installs_project(command)])
     return found
+
+
+def list_upgrades(commands: List[Command], root: str) -> List[Upgrade]:
+    """Returns the plain upgrades before the first run of the tests, except those with a file of constraints."""
+    def read(some: List[Command]) -> Installs:
+        found = read_installs(some, root, [], [])
+        return found._replace(files=[*found.files, *[""] * any(map(installs_project, some))])
+
+    commands = until_tests(commands)
+    places = [at for at, each in enumerate(commands) if is_upgrade(each) and is_plain(each) and
+              is_beside(each, commands[-1]) and not any(word.startswith(("-c", "--constraint")) for word in each.words)]
+    return [Upgrade(read(commands[:at]), read([commands[at]]), read(commands[at:])) for at in places[:UPGRADES_MAX]]
+
+
+def is_beside(command: Command, test: Command) -> bool:
+    """A program in another folder than that of the `test`, such as .lint/bin/pip, installs into another environment."""
+    return os.path.dirname(command.words[0]) in ("", os.path.dirname(test.words[0]))

@@ -222,3 +222,20 @@ def test_the_lists_of_the_job_are_installed_whole(tmp_path: Path, steps: Any, wh
     found = with_jobs(tmp_path, job(*steps, "pytest"), files=files)
     assert ("whole" in found and list_packages(found)) == (whole or False)
     assert list_packages({**found, "whole": None}) == shorter
+
+
+@pytest.mark.parametrize("steps, wanted", [
+    (["-r old.txt", "-U -r any.txt"], "idna==1 six"), (["-r old.txt", "--upgrade six"], "idna==1 six"),
+    (["-r outer.txt", "-qUr any.txt"], "idna==1 six"), (["six==1", "-U -r any.txt"], "idna==1 six"),
+    (["-r requirements.txt", "-U 'idna<9'"], "idna idna<9"),
+    (["-r old.txt", "-U 'six>2'", "six==2"], "idna==1 six==2"),
+    (["-r old.txt", "-r any.txt"], "idna==1 six==1"), (["-U six", "-r old.txt"], "idna==1 six==1"),
+    (["-U -r old.txt six"], "idna==1 six==1"), (["-r old.txt", "-U six", "-r outer.txt"], "idna==1 six==1"),
+    (["-r old.txt", "-U -c old.txt six"], "idna==1 six==1"), (["-r old.txt", "-U pip"], "idna==1 six==1"),
+    (["-r old.txt", "-U six || pip list"], "idna==1 six==1"), (["-U idna"], "idna==1")])
+def test_a_list_never_narrows_a_package_that_is_upgraded_later(tmp_path: Path, steps: Any, wanted: str) -> None:
+    files = {"requirements.txt": "idna==1\n", "old.txt": "six==1\n", "outer.txt": "-r old.txt\n", "any.txt": "six\n",
+             "tests/test_a.py": "import six, idna\n"}
+    found = with_jobs(tmp_path, job(*("pip install " + step for step in steps), "pytest"), files=files)
+    assert set(list_packages(found).split()) - {"six"} == set(wanted.split()) - {"six"}
+    assert ("six" in list_packages(found)) == ("six" in wanted)
