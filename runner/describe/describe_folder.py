@@ -51,9 +51,9 @@ def has_src_layout(project: Project) -> bool:
 
 
 def start_run(project: Project, asked: Request, tox: Optional[Tox], settings: Dict[str, Any],
-              candidates: List[str]) -> Dict[str, Any]:
+              candidates: List[str], ci: Optional[Ci]) -> Dict[str, Any]:
     if not tox:
-        return find_run(project, settings, candidates, asked.given)
+        return find_run(project, settings, candidates, asked.given, ci.job if ci and ci.calls_runner else None)
     run = tox.start_run(project)
     if asked.has_own_command:
         run["tests"] = find_tests(project, settings, candidates, tox.run.is_django)
@@ -117,7 +117,7 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
     for each in lists.longest_first() if project.lender else ():
         each.source, each.why = project.lender + ": " + each.source, "the nearest list above the folder"
     own = own_dependencies(project)
-    run = start_run(project, asked, tox, settings, candidates)
+    run = start_run(project, asked, tox, settings, candidates, ci)
     packages, is_installed = expand_self_install(project, packages)
     refusal = add_requested(owner, asked, lists.longest_first(), packages) or tox_refusal
 

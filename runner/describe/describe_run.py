@@ -13,7 +13,7 @@ from describe_project import Project, abbreviate_list, strings, table, text_or_n
 from describe_tests import (PYTHON_FILES, CONFIG_FILES, TEST_FUNCTION, count_tests, find_candidates,
                             find_pytest_settings,
                             list_sources, without_imported)
-from describe_workflow import find_test_jobs
+from describe_workflow import Job, find_test_jobs
 
 DJANGO_SETTINGS = re.compile(r"['\"]DJANGO_SETTINGS_MODULE['\"]\s*(?:,|\]\s*=)\s*['\"]([\w.]+)['\"]")
 DEFINITION = re.compile(r"(?m)^[^\S\n]*(class|(async\s+)?def)\s")  # Any class counts, as it may inherit its tests.
@@ -55,8 +55,8 @@ def is_module(project: Project, name: str, folder: str = "") -> bool:
     return any(project.exists(os.path.join(folder, name.replace(".", "/") + end)) for end in (".py", "/__init__.py"))
 
 
-def settings_of_workflow(project: Project) -> Optional[str]:
-    for job in find_test_jobs(project):
+def settings_of_workflow(project: Project, main: Optional[Job]) -> Optional[str]:
+    for job in [main] if main else find_test_jobs(project):
         module = job.env.get("DJANGO_SETTINGS_MODULE", "")
         if is_module(project, module):
             project.note("DJANGO_SETTINGS_MODULE is from the job %s of %s" % (job.name, job.file))
@@ -184,11 +184,12 @@ def unittest_files(project: Project, settings: Dict[str, Any], candidates: List[
     return without_imported(project, found, candidates)
 
 
-def find_run(project: Project, settings: Dict[str, Any], candidates: List[str], is_given: bool) -> Dict[str, Any]:
+def find_run(project: Project, settings: Dict[str, Any], candidates: List[str], is_given: bool,
+             main: Optional[Job]) -> Dict[str, Any]:
     """Returns {"env": variables, "tests": files to collect, "own": the project's metadata}. With an instructor's tests
-    (`is_given`), the variables of CI jobs are not used."""
+    (`is_given`), the variables of CI jobs are not used. With a `main` job, those of the others are not."""
     django = django_settings(project)
     env = {}
     if django and not sets_django_settings(project):
-        env["DJANGO_SETTINGS_MODULE"] = (not is_given and settings_of_workflow(project)) or django
+        env["DJANGO_SETTINGS_MODULE"] = (not is_given and settings_of_workflow(project, main)) or django
     return {"env": env, "tests": find_tests(project, settings, candidates, bool(django)), "own": own_metadata(project)}

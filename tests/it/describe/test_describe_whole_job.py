@@ -239,3 +239,14 @@ def test_a_list_never_narrows_a_package_that_is_upgraded_later(tmp_path: Path, s
     found = with_jobs(tmp_path, job(*("pip install " + step for step in steps), "pytest"), files=files)
     assert set(list_packages(found).split()) - {"six"} == set(wanted.split()) - {"six"}
     assert ("six" in list_packages(found)) == ("six" in wanted)
+
+
+@pytest.mark.parametrize("first, second, wanted", [
+    ({"if": False}, {}, "base"), ({}, {**POSTGRES, "env": {"DJANGO_SETTINGS_MODULE": "second"}}, "second"),
+    ({}, {}, "first")])
+def test_the_main_job_names_the_settings_of_django(tmp_path: Path, first: Any, second: Any, wanted: str) -> None:
+    files = {"manage.py": "setdefault('DJANGO_SETTINGS_MODULE', 'base')", "base.py": "", "first.py": "",
+             "second.py": ""}
+    found = with_jobs(tmp_path, job("python manage.py test", env={"DJANGO_SETTINGS_MODULE": "first"}, **first),
+                      job("python manage.py test", **second), files=files)
+    assert variables(found)["DJANGO_SETTINGS_MODULE"] == wanted
