@@ -18,6 +18,8 @@ TEST_STEPS_MAX = 8  # of one job, whose variables are compared
 VALUE_MAX = 8192  # characters of a variable
 WORKFLOWS = ".github/workflows"
 GITLAB = ".gitlab-ci.yml"
+NULLS = {"~": "", "null": ""}
+GITHUB_WORDS = {**NULLS, "True": "true", "TRUE": "true", "False": "false", "FALSE": "false"}
 RUNS_PYTHON_TESTS = re.compile(r"(?<![\w.-])(py\.?test|unittest|(manage\.py|django-admin|django)\s+test|coverage\s+run)"
                                r"(?![\w.=<>-])")
 RUNS_NOSE = re.compile(r"(?<![\w.-])(nosetests|nose2)(?![\w.=<>-])")
@@ -80,8 +82,9 @@ class Job(NamedTuple):
 def load_yaml(project: Project, name: str) -> Dict[str, Any]:
     """Returns the mapping in a file's first document, with aliases and merge keys resolved.
 
-    Each scalar stays the text that was written ("3.10", "true"; "" for null), and tags are ignored. Returns {} for a
-    missing file and, with a note, for an invalid one.
+    Each scalar stays the text that was written ("3.10", "true"; "" for null), and tags are ignored. In a workflow,
+    unquoted booleans become lower case, as on GitHub. Returns {} for a missing file and, with a note, for an invalid
+    one.
     """
     text = project.read(name) if project.exists(name) else None
     if not text:
@@ -93,7 +96,7 @@ def load_yaml(project: Project, name: str) -> Dict[str, Any]:
         # YAML allows tabs between words, but PyYAML does not.
         text = re.sub(r"(?m)\S.*", lambda words: words[0].replace("\t", " "), text)
         node = next(yaml.compose_all(text, Loader=yaml.BaseLoader), None)
-        return table(convert_node(node, 0, [NODES_MAX])) if node else {}
+        return table(convert_node(node, 0, [NODES_MAX], GITHUB_WORDS if WORKFLOWS in name else NULLS)) if node else {}
     except yaml.MarkedYAMLError as error:
         line = error.problem_mark.line + 1 if error.problem_mark else 1
         project.note("%s is not valid YAML: line %d: %s" % (name, line, error.problem))
@@ -104,19 +107,20 @@ def load_yaml(project: Project, name: str) -> Dict[str, Any]:
     return {}
 
 
-def convert_node(node: Any, depth: int, budget: List[int]) -> Any:
+def convert_node(node: Any, depth: int, budget: List[int], words: Dict[str, str]) -> Any:
     """Converts a YAML node into strings, lists and dictionaries. `budget[0]` counts down the values that are still
-    allowed, since aliases can expand a small file enormously."""
+    allowed, since aliases can expand a small file enormously. `words` replace unquoted scalars."""
     budget[0] -= 1
     if budget[0] < 0:
         raise ValueError("it has more than %d values" % NODES_MAX)
     if depth > DEPTH_MAX:
         raise RecursionError
     if node.id == "scalar":
-        return "" if node.style is None and node.value in ("~", "null") else node.value
+        return words.get(node.value, node.value) if node.style is None else node.value
     if node.id == "sequence":
-        return [convert_node(item, depth + 1, budget) for item in node.value]
-    found = {key.value: convert_node(value, depth + 1, budget) for key, value in node.value if key.id == "scalar"}
+        return [convert_node(item, depth + 1, budget, words) for item in node.value]
+    found = {key.value: convert_node(value, depth + 1, budget, words)
+             for key, value in node.value if key.id == "scalar"}
     for base in as_list(found.pop("<<", [])):
         found = {**table(base), **found}
     return found

@@ -139,6 +139,12 @@ def test_all_literal_variables_count(tmp_path: Path) -> None:
     assert any(note.startswith("FORCE_COLOR, PYTHONWARNINGS and PY_COLORS are not taken") for note in found["notes"])
 
 
+def test_unquoted_booleans_are_lower_case(tmp_path: Path) -> None:
+    workflow = "env: {A: True, B: FALSE, C: 'True', D: Yes, E: tRUE}\njobs:\n  a:\n    steps:\n    - run: pytest\n"
+    found = with_jobs(tmp_path, files={".github/workflows/ci.yml": workflow})
+    assert variables(found) == {"A": "true", "B": "false", "C": "True", "D": "Yes", "E": "tRUE"}
+
+
 @pytest.mark.parametrize("keys, more, flags, server", [
     (POSTGRES, {}, "--absent-service=postgresql", "postgresql"), (POSTGRES, {}, "--absent-service=redis", ""),
     ({}, {}, "", "postgresql"), ({}, {"DB_ENGINE": "django.db.backends.sqlite3"}, "", ""),
