@@ -5,7 +5,7 @@ PyYAML is imported only when there is a file to read, because that takes longer 
 import contextlib
 import os
 import re
-from itertools import takewhile
+from itertools import islice, product, takewhile
 from typing import Any, Dict, Iterator, List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_command import split_script
@@ -15,6 +15,7 @@ YAML_MAX = 128 << 10  # characters
 NODES_MAX = 50000  # with aliases expanded
 DEPTH_MAX = 40
 TEST_STEPS_MAX = 8  # of one job, whose variables are compared
+CELLS_MAX = 256  # of a matrix, as on GitHub
 VALUE_MAX = 8192  # characters of a variable
 WORKFLOWS = ".github/workflows"
 GITLAB = ".gitlab-ci.yml"
@@ -27,6 +28,7 @@ RUNS_TESTS = re.compile(r"(?<![\w.-])(tox|nox)(?![\w.=<>-])|test[\w-]{0,40}\.(sh
                         r"\b(make|just|task|poe|inv|invoke|hatch|pdm|pipenv|rye|pixi)\s.{0,80}(test|cov)")
 IN_ENV = re.compile(r"\$\{\{ *env\.(\w+) *\}\}")  # these two refer to a variable
 IN_SHELL = re.compile(r"\$(?:\{(\w+)(?::?-([^$}]*))?[^}]*\}+|(\w*))")
+IN_JOB = re.compile(r"\$\{\{ *((?:matrix|job)\.[\w.'\[\]-]+) *\}\}")
 TO_LATER_STEPS = re.compile(r"""(>>|\| *tee +-a) *["']?\$\{?GITHUB_ENV\}?["']?""")
 SETS_SECRET = re.compile(r"""\b(\w{1,99})=["']?\$\{\{ *secrets\.""")
 ECHO_GROUP = re.compile(r"(?m)^ *\{ *\n((?: *echo .*\n)+) *\} +GITHUB_ENV")
@@ -193,6 +195,37 @@ def expand_variables(node: Any, env: Dict[str, Any]) -> Any:
     return {key: own if key == "env" else expand_variables(value, {**env, **own}) for key, value in node.items()}
 
 
+def find_first_cell(matrix: Dict[str, Any]) -> Dict[str, Any]:
+    """Returns the values of the first job that GitHub makes of a matrix."""
+    axes = {key: as_list(values) for key, values in matrix.items() if key not in ("include", "exclude")}
+    added, excluded = (list(filter(None, map(table, as_list(matrix.get(key))))) for key in ("include", "exclude"))
+    cells = (dict(zip(axes, values)) for values in islice(product(*axes.values()), CELLS_MAX))
+    cell = next((each for each in cells if not any(row.items() <= each.items() for row in excluded)), {})
+    fitting = [row for row in added if all(cell.get(key, value) == value for key, value in row.items())]
+    return {key: value for row in [cell, *(fitting if cell else added[:1])] for key, value in row.items()}
+
+
+def read_contexts(job: Dict[str, Any]) -> Dict[str, Any]:
+    """Returns the known parts of GitHub's contexts `matrix` and `job`. A port that Docker would choose stays the
+    container's own."""
+    def map_ports(service: object) -> Dict[str, str]:
+        pairs = (text.partition("/")[0].split(":")[-2:] for text in strings(table(service).get("ports")))
+        return {pair[-1]: pair[0] or pair[-1] for pair in pairs}
+
+    return {"matrix": find_first_cell(table(job, "strategy", "matrix")),
+            "job": {"services": {host: {"ports": map_ports(each)} for host, each in table(job, "services").items()}}}
+
+
+def read_env(node: object, contexts: Dict[str, Any]) -> Dict[str, str]:
+    """Returns the `env` of a part of a workflow, with the values of the `contexts`."""
+    def look_up(expression: "re.Match[str]") -> str:
+        *path, key = re.findall(r"[\w-]+", expression[1])
+        value = table(contexts, *path).get(key)
+        return value[:VALUE_MAX + 1] if isinstance(value, str) else expression[0]
+
+    return {name: IN_JOB.sub(look_up, text, 32) for name, text in table(node, "env").items() if isinstance(text, str)}
+
+
 def unify(text: str) -> str:
     text = re.sub(r"\$\(pwd\)|`pwd`", "$PWD", text)
     return re.sub(r"\$\{\{ *github\.workspace *\}\}", "$GITHUB_WORKSPACE", text)
@@ -268,7 +301,8 @@ def github_jobs(file: str, workflow: Dict[str, Any], is_as_author: bool) -> Iter
     for name, job in table(workflow, "jobs").items():
         job = table(job)
         written = list(map(table, as_list(job.get("steps")))) or [{}]
-        services = [Service(host, text_of(service, "image"), literal_values(table(service, "env"), computed="${{"),
+        contexts = read_contexts(job) if is_as_author else {}
+        services = [Service(host, text_of(service, "image"), literal_values(read_env(service, contexts), computed="${{"),
                             strings(table(service).get("ports"))) for host, service in table(job, "services").items()]
         folder = text_of({**table(workflow, "defaults", "run"), **table(job, "defaults", "run")}, "working-directory")
         steps = [Step(text_of(each, "run"), text_of(each, "working-directory") or folder, text_of(each, "if"))
@@ -276,9 +310,10 @@ def github_jobs(file: str, workflow: Dict[str, Any], is_as_author: bool) -> Iter
         ranks = [rank_script(step.script, is_as_author) for step in steps]
         rank = max(ranks)
         tests = [at for at in range(len(steps)) if ranks[at] == rank][:TEST_STEPS_MAX if rank else 1]
-        around = workflow.get("env"), table(job, "container", "env"), job.get("env")
-        (env, paths), *others = (read_variables([*around, written[at].get("env")], steps[at], steps[:at], is_as_author)
-                                 for at in tests)
+        around = [read_env(level, contexts) for level in (workflow, job.get("container"), job)]
+        (env, paths), *others = (
+            read_variables([*around, read_env(written[at], contexts)], steps[at], steps[:at], is_as_author)
+            for at in tests)
         unknown = [key for key, value in env.items()
                    if "${{" in value or any(other.get(key) != value for other, _ in others)]
         secrets = [key for key, value in env.items() if re.search(r"\$\{\{ *secrets\.", value)]

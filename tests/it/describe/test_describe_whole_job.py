@@ -145,6 +145,28 @@ def test_unquoted_booleans_are_lower_case(tmp_path: Path) -> None:
     assert variables(found) == {"A": "true", "B": "false", "C": "True", "D": "Yes", "E": "tRUE"}
 
 
+@pytest.mark.parametrize("expression, matrix, value", [
+    ("job.services.db.ports[5432]", {}, "5432"), ("job.services.cache.ports['6379']", {}, "6380"),
+    ("job.services.db.ports[1]", {}, None), ("matrix.a", {"a": ["x", "y"]}, "x"),
+    ("matrix.a.url", {"a": [{"url": "x"}]}, "x"), ("matrix.a", {"include": [{"a": "x"}, {"a": "y"}]}, "x"),
+    ("matrix.a", {"a": ["x", "y"], "b": ["1"], "exclude": [{"a": "x", "b": "1"}]}, "y"),
+    ("matrix.b", {"a": ["x", "y"], "include": [{"a": "x", "b": "1"}, {"a": "y", "b": "2"}]}, "1"),
+    ("matrix.a", {"a": "${{ fromJSON(needs.a.outputs.b) }}"}, None), ("matrix.a || 'z'", {"a": ["x"]}, None)])
+def test_ports_and_the_first_cell_are_expanded_in_variables(tmp_path: Path, expression: str, matrix: Any,
+                                                            value: str | None) -> None:
+    services = {"db": {"image": "postgres", "ports": [5432]}, "cache": {"image": "redis", "ports": ["6380:6379/tcp"]}}
+    stated = job("pytest", env={"MODE": "${{ %s }}" % expression}, services=services, strategy={"matrix": matrix})
+    assert variables(with_jobs(tmp_path, stated)).get("MODE") == value
+
+
+def test_a_cell_chooses_the_account_of_a_service_but_no_python_or_package(tmp_path: Path) -> None:
+    found = with_jobs(tmp_path, job(
+        {"with": {"python-version": "${{ env.PY }}"}}, "pip install six==${{ env.PY }}", "pytest", **MATRIX,
+        env={"PY": "${{ matrix.py }}"}, services={"db": {"image": "postgres", "env": {"POSTGRES_DB": "${{ env.PY }}"}}}))
+    assert found["workflow_pythons"] == [9, 12] and "3.9" not in list_packages(found)
+    assert found["services"][0]["accounts"] == ["postgres", "3.9"]
+
+
 @pytest.mark.parametrize("keys, more, flags, server", [
     (POSTGRES, {}, "--absent-service=postgresql", "postgresql"), (POSTGRES, {}, "--absent-service=redis", ""),
     ({}, {}, "", "postgresql"), ({}, {"DB_ENGINE": "django.db.backends.sqlite3"}, "", ""),
