@@ -46,7 +46,7 @@ def test_a_mesh_from_its_backup(tmp_path: Path) -> None:
                          == [18, 15], "the adjustment and the points to come")
         before = first.evaluation(done)
         mesh.wait(lambda: ": 0 new files" in save(first, folder), "once more costs nothing", 30)
-        running = second.submit(a_class(4))
+        running = second.submit(a_class(4), name="next.zip")
         second.wait_until(lambda: second.evaluation(running)["executing"] > 0, "a module to run")
         for node in mesh.nodes:
             assert save(node, folder).startswith("saved ")
