@@ -49,7 +49,7 @@ def test_the_client_leaves_out_advice_for_curl(node: Node) -> None:
 
 def test_unknown_parameters_are_named_and_not_refused(node: Node) -> None:
     accepted = node.post_zip(zips.of_files(PROJECT), query="?wiat=5")
-    assert accepted.headers["unknown-parameters"] == "wiat; known: wait"
+    assert accepted.headers["unknown-parameters"] == "wiat; known: wait, force"
     path = f"/evaluation/{accepted.json()['id']}/tests"
     listed = node.get(path + "?status=failed")
     assert listed.status == 200 and re.match(r"status; known: .*outcome", listed.headers["unknown-parameters"])
