@@ -526,9 +526,8 @@ static int write_links(struct invocation *self, struct err *err)
     if (http_expect(self->http, &(struct http_request){.path = buf_str(&path)}, &answer, err) != 0)
         return err->code;
     const char *file = self->options->output;
-    return file == NULL || strcmp(file, "-") == 0
-               ? worksheet_write(NULL, &answer.body, err)
-               : worksheet_save(file, &answer.body, 0600, err);
+    return file == NULL || strcmp(file, "-") == 0 ? worksheet_write(NULL, &answer.body, err)
+                                                  : worksheet_save(file, &answer.body, 0600, err);
 }
 
 /* Appends the effect of an edit to `line`. `student` is the node's response to the edit. */

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define DIGITS 37 /* of the fields, which precede the MAC */
@@ -19,12 +20,25 @@ char *session_write(const struct session *self, const struct hash *token, char o
     return out;
 }
 
+/* Reads the next `digits` hex digits, and advances `*at`. */
+static uint64_t take_field(const char **at, size_t digits)
+{
+    char field[DIGITS + 1] = "";
+    memcpy(field, *at, digits);
+    *at += digits;
+    return strtoull(field, NULL, 16);
+}
+
 bool session_read(struct session *self, const char *text)
 {
     size_t len = strspn(text, "0123456789abcdef");
-    return len == DIGITS + HASH_HEX - 1 && !text[len] &&
-           sscanf(text, "%12" SCNx64 "%3" SCNx32 "%14" SCNx64 "%8" SCNx32, &self->until_s,
-                  &self->slot, &self->account, &self->epoch) == 4;
+    if (len != DIGITS + HASH_HEX - 1 || text[len])
+        return false;
+    self->until_s = take_field(&text, 12);
+    self->slot = (uint32_t)take_field(&text, 3);
+    self->account = take_field(&text, 14);
+    self->epoch = (uint32_t)take_field(&text, 8);
+    return true;
 }
 
 bool session_is_valid_for(const char *text, const struct hash *token, uint64_t now_s)

@@ -302,7 +302,8 @@ def github_jobs(file: str, workflow: Dict[str, Any], is_as_author: bool) -> Iter
         job = table(job)
         written = list(map(table, as_list(job.get("steps")))) or [{}]
         contexts = read_contexts(job) if is_as_author else {}
-        services = [Service(host, text_of(service, "image"), literal_values(read_env(service, contexts), computed="${{"),
+        services = [Service(host, text_of(service, "image"),
+                            literal_values(read_env(service, contexts), computed="${{"),
                             strings(table(service).get("ports"))) for host, service in table(job, "services").items()]
         folder = text_of({**table(workflow, "defaults", "run"), **table(job, "defaults", "run")}, "working-directory")
         steps = [Step(text_of(each, "run"), text_of(each, "working-directory") or folder, text_of(each, "if"))

@@ -162,7 +162,8 @@ def test_ports_and_the_first_cell_are_expanded_in_variables(tmp_path: Path, expr
 def test_a_cell_chooses_the_account_of_a_service_but_no_python_or_package(tmp_path: Path) -> None:
     found = with_jobs(tmp_path, job(
         {"with": {"python-version": "${{ env.PY }}"}}, "pip install six==${{ env.PY }}", "pytest", **MATRIX,
-        env={"PY": "${{ matrix.py }}"}, services={"db": {"image": "postgres", "env": {"POSTGRES_DB": "${{ env.PY }}"}}}))
+        env={"PY": "${{ matrix.py }}"},
+        services={"db": {"image": "postgres", "env": {"POSTGRES_DB": "${{ env.PY }}"}}}))
     assert found["workflow_pythons"] == [9, 12] and "3.9" not in list_packages(found)
     assert found["services"][0]["accounts"] == ["postgres", "3.9"]
 
