@@ -222,7 +222,7 @@ def test_the_client_asks_for_a_service_and_doctor_lists_them(serving: Node, tmp_
     assert "postgresql at /usr/lib/postgresql/" in client("doctor").stdout
 
 
-def test_the_database_of_a_second_job_stays_optional(serving: Node) -> None:
+def test_of_two_equal_jobs_the_one_with_the_database_counts(serving: Node) -> None:
     workflow = """
 jobs:
   test: {steps: [{run: pytest}]}
@@ -235,9 +235,9 @@ jobs:
 import os
 
 def test_select():
-    if os.getenv("DATABASE_URL"):
-        import psycopg
-        psycopg.connect(os.getenv("DATABASE_URL"))
+    assert os.getenv("DATABASE_URL")
+    import psycopg
+    psycopg.connect(os.getenv("DATABASE_URL"))
 """
     project = run(serving, {"p/test_store.py": test, "p/.github/workflows/ci.yml": workflow})["p"]
-    assert project["nota"] == 20 and any("DATABASE_URL is read only to" in note for note in project["notes"]), project
+    assert project["nota"] == 20 and any("from the job test-postgres" in note for note in project["notes"]), project
