@@ -249,7 +249,7 @@ def is_given(project: Project, name: str) -> bool:
 
 
 def list_folders_of_tests(project: Project) -> List[str]:
-    """Returns the folders from which an upload may have moved testmesh.ini to the top: those named like tests/."""
+    """Returns the folders that are named like tests/. An upload may have moved testmesh.ini from there to the top."""
     return sorted(entry.name for entry in os.scandir(project.root)
                   if re.search("test|prueba", entry.name, re.I) and entry.is_dir())
 

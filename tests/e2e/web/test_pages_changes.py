@@ -1,4 +1,4 @@
-"""What a project's page says about its last run, and how two runs are compared."""
+"""A project's page names the changes since its last run, and two runs can be compared."""
 from __future__ import annotations
 
 from collections.abc import Iterator

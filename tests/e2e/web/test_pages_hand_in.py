@@ -1,4 +1,4 @@
-"""What students and staff see of a hand-in when something goes wrong, in a real browser."""
+"""The pages of students and staff show a failed hand-in, in a real browser."""
 from __future__ import annotations
 
 import pathlib
