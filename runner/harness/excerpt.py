@@ -5,11 +5,15 @@ are long files of pytest's own: a module with a syntax error took five times as 
 """
 from __future__ import annotations
 
+import re
 import sys
 from typing import Any, Callable
 
 LONG_FILE_LINES = 300  # lines; a shorter file is parsed as a whole
 CONTINUATION = " \t\f#)]}"  # no top-level statement begins with one of these
+STRING_OR_COMMENT = re.compile("|".join([r"#[^\n]*", *(
+    rf"{q}{q}{q}[^{q}\\]*(?:(?:\\.|{q}(?!{q}{q}))[^{q}\\]*)*{q}{q}{q}|{q}(?!{q}{q})[^{q}\\\n]*(?:\\.[^{q}\\\n]*)*{q}"
+    for q in "'\"")]), re.DOTALL)
 
 
 def block_around(lines: list[str], at: int) -> tuple[int, int]:
@@ -22,9 +26,12 @@ def block_around(lines: list[str], at: int) -> tuple[int, int]:
     return first, end
 
 
-def has_triple_quotes(lines: list[str]) -> bool:
-    """Such lines are not trusted: if a block begins inside of a string, code and strings are taken for each other."""
-    return any("'''" in line or '"""' in line for line in lines)
+def begins_a_definition(lines: list[str], at: int) -> bool:
+    """Only such a block is trusted: any other line may stand inside of brackets, and this one inside of a string."""
+    if not lines[at].startswith(("def ", "async def ", "class ")):
+        return False
+    rest = STRING_OR_COMMENT.sub("", "\n".join(lines[:at]))
+    return "'" not in rest and '"' not in rest
 
 
 class Statements:
@@ -38,10 +45,10 @@ class Statements:
         if len(source.lines) >= LONG_FILE_LINES:
             try:
                 first, end = block_around(source.lines, lineno)
-                _, start, stop = self.find(lineno - first, source[first:end])
-                if not has_triple_quotes(source.lines[start + first:stop + first]):
+                if begins_a_definition(source.lines, first):
+                    _, start, stop = self.find(lineno - first, source[first:end])
                     return None, start + first, stop + first
-            except Exception:  # perhaps a line of a string looked like a statement
+            except Exception:  # the block ends inside of a string or of brackets
                 pass
         return self.find(lineno, source, astnode=astnode)
 

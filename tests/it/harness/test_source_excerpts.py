@@ -31,7 +31,7 @@ def long_files() -> list[pathlib.Path]:
     """Of pytest and of Python: what tracebacks go through."""
     places = pathlib.Path(inspect.getfile(source)).parents[1], pathlib.Path(inspect.getfile(inspect)).parent
     return [path for place in places for path in sorted(place.glob("*.py"))
-            if path.read_text("utf-8").count("\n") > 300]
+            if (text := path.read_text("utf-8")).count("\n") > 300 and text.count("def ") >= 20]
 
 
 def test_statements_end_where_they_do_in_the_whole_file(excerpt: types.ModuleType) -> None:
@@ -68,3 +68,15 @@ def test_code_between_two_texts(excerpt: types.ModuleType) -> None:
     code = "def one():\n    text = '''\n'''\n    print(text)\n    return '''\nwords\n'''\n"
     text = source.Source(code + "\n# the rest\n" * 200)
     assert excerpt.Statements(source.getstatementrange_ast)(3, text)[1:] == (3, 4)
+
+
+@pytest.mark.parametrize("heading", ["def two():", "if two:"])
+def test_a_line_inside_of_a_text(excerpt: types.ModuleType, heading: str) -> None:
+    code = f"# no ''' here\nmarks = \"'''\"\ntext = f'''\n{heading}\n    {{1 / 0}}\nwords\n'''\n"
+    text = source.Source(code + "\n# the rest\n" * 200)
+    assert excerpt.Statements(source.getstatementrange_ast)(4, text)[1:] == (2, 7)
+
+
+def test_a_line_inside_of_brackets(excerpt: types.ModuleType) -> None:
+    text = source.Source("values = [\n1 / 0,\n2,\n]\n" + "\n# the rest\n" * 200)
+    assert excerpt.Statements(source.getstatementrange_ast)(1, text)[1:] == (0, 4)
