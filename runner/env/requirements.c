@@ -5,10 +5,11 @@
 
 #include <ctype.h>
 #include <stdint.h>
-#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #define NAME_CHARS "abcdefghijklmnopqrstuvwxyz0123456789-"
+#define DIGITS     "0123456789"
 #define HEX        "0123456789abcdef"
 #define INFO       ".dist-info"
 #define WORD_CHARS NAME_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZ._"
@@ -155,37 +156,117 @@ bool requirements_have(const char *text, const char *name)
     return false;
 }
 
-/* Compares the first `count` numbers of two releases. A missing number is 0. */
-static int compare_releases(const char *a, const char *b, size_t count)
+/* The fields of a version (PEP 440), in the order in which they are compared. */
+enum { EPOCH, RELEASE, PHASE = RELEASE + 16, PRE, POST, DEV, FIELD_COUNT };
+enum { ONLY_DEV, ALPHA, BETA, CANDIDATE, FINAL }; /* the values of PHASE */
+
+struct version {
+    int64_t key[FIELD_COUNT]; /* POST is -1 and DEV is INT64_MAX if the text has none */
+    size_t release_end;       /* the field after the last number of the release */
+    const char *rest;         /* "", a local label such as "+cpu", ".*", or invalid text */
+};
+
+/* Leaves the digits that would overflow, which makes the version invalid. */
+static int64_t take_number(const char **at)
 {
-    for (char *end; count > 0 && (isdigit((unsigned char)*a) || isdigit((unsigned char)*b)); count--) {
-        unsigned long first = strtoul(a, &end, 10);
-        a = end + (*end == '.');
-        unsigned long second = strtoul(b, &end, 10);
-        b = end + (*end == '.');
-        if (first != second)
-            return first < second ? -1 : 1;
+    int64_t number = 0;
+    while (isdigit((unsigned char)**at) && number < INT64_MAX / 10)
+        number = number * 10 + (*(*at)++ - '0');
+    return number;
+}
+
+static const char *skip_mark(const char *at) { return at + (*at && strchr("-_.", *at)); }
+
+/* Takes a suffix such as "rc1" or "-post.2", whose word is among the `words`. */
+static bool take_suffix(const char **at, const char *words, int64_t *number)
+{
+    for (size_t len; (len = strcspn(words, " ")) > 0; words += len + (words[len] == ' ')) {
+        if (strncasecmp(skip_mark(*at), words, len) == 0) {
+            *at = skip_mark(skip_mark(*at) + len);
+            *number = take_number(at);
+            return true;
+        }
     }
+    return false;
+}
+
+static struct version read_version(const char *at)
+{
+    struct version self = {.key = {[POST] = -1, [DEV] = INT64_MAX}, .release_end = RELEASE + 1};
+    int64_t *key = self.key;
+    at += *at == 'v' || *at == 'V';
+    if (at[strspn(at, DIGITS)] == '!') {
+        key[EPOCH] = take_number(&at);
+        at++;
+    }
+    key[RELEASE] = take_number(&at);
+    while (self.release_end < PHASE && *at == '.' && isdigit((unsigned char)at[1])) {
+        at++;
+        key[self.release_end++] = take_number(&at);
+    }
+    key[PHASE] = take_suffix(&at, "alpha a", &key[PRE])            ? ALPHA
+                 : take_suffix(&at, "beta b", &key[PRE])           ? BETA
+                 : take_suffix(&at, "preview pre rc c", &key[PRE]) ? CANDIDATE
+                                                                   : FINAL;
+    if (!take_suffix(&at, "post rev r", &key[POST]) && *at == '-' && strspn(at + 1, DIGITS)) {
+        at++; /* "1.0-1" means 1.0.post1 */
+        key[POST] = take_number(&at);
+    }
+    if (take_suffix(&at, "dev", &key[DEV]) && key[PHASE] == FINAL && key[POST] < 0)
+        key[PHASE] = ONLY_DEV;
+    self.rest = at;
+    return self;
+}
+
+/* Compares the fields before `end`. */
+static int compare_versions(const struct version *a, const struct version *b, size_t end)
+{
+    for (size_t i = 0; i < end; i++)
+        if (a->key[i] != b->key[i])
+            return a->key[i] < b->key[i] ? -1 : 1;
     return 0;
 }
 
-/* `clause` is an operator and a version, such as ">=1.2" or "==1.*". */
-static bool meets_clause(const char *version, const char *clause)
+/* Compares local labels, in which case, the kind of separator and leading zeros do not matter. */
+static bool is_same_label(const char *a, const char *b)
 {
-    const char *wanted = clause + strspn(clause, "<>=!~");
-    if (str_starts_with(clause, "==") && strcmp(version, wanted) == 0)
-        return true;
-    if (version[strspn(version, "0123456789.")] || wanted[strspn(wanted, "0123456789.*")])
-        return false;
-    size_t dots = 0;
-    for (const char *at = wanted; *at != '\0'; at++)
-        dots += *at == '.';
-    int order = compare_releases(version, wanted, strchr(wanted, '*') ? dots : SIZE_MAX);
+    for (size_t len; *a && *b; a += len, b += len) {
+        size_t len_a = strcspn(++a, "-_."), len_b = strcspn(++b, "-_.");
+        if (strspn(a, DIGITS) == len_a && strspn(b, DIGITS) == len_b) {
+            a += strspn(a, "0");
+            b += strspn(b, "0");
+        }
+        len = strcspn(a, "-_.");
+        if (len != strcspn(b, "-_.") || strncasecmp(a, b, len) != 0)
+            return false;
+    }
+    return *a == *b;
+}
+
+/* `clause` is an operator and a version, such as ">=1.2" or "==1.*". */
+static bool meets_clause(const char *text, const char *clause)
+{
+    const char *bound = clause + strspn(clause, "<>=!~");
+    bool is_same_text = strcasecmp(text, bound) == 0;
+    struct version have = read_version(text), want = read_version(bound);
+    bool is_prefix = strcmp(want.rest, ".*") == 0;
+    if (str_starts_with(clause, "===") || bound == clause || (*have.rest && *have.rest != '+') ||
+        (*want.rest && *want.rest != '+' && !is_prefix))
+        return *clause == '=' && is_same_text;
+    int order = compare_versions(&have, &want, is_prefix ? want.release_end : FIELD_COUNT);
+    if (*clause == '=' || *clause == '!')
+        return (order == 0 && (*want.rest != '+' || is_same_label(have.rest, want.rest))) ==
+               (*clause == '=');
     if (*clause == '~')
-        return order >= 0 && compare_releases(version, wanted, dots) == 0;
-    if (*clause == '!')
-        return order != 0;
-    return order == 0 ? clause[1] == '=' : *clause == (order < 0 ? '<' : '>');
+        return order >= 0 && compare_versions(&have, &want, want.release_end - 1) == 0;
+    if (clause[1] == '=')
+        return *clause == '<' ? order <= 0 : order >= 0;
+    bool is_dev = want.key[DEV] != INT64_MAX, is_post = want.key[POST] >= 0;
+    if (*clause == '>') /* ">1" excludes 1.post1 */
+        return compare_versions(&have, &want, is_dev || is_post ? FIELD_COUNT : POST) > 0;
+    /* "<2" excludes 2rc1, and "<2.post1" excludes 2.post1.dev0. */
+    size_t end = is_dev || want.key[PHASE] != FINAL ? FIELD_COUNT : is_post ? DEV : PHASE;
+    return compare_versions(&have, &want, end) < 0;
 }
 
 bool requirements_is_met(const char *versions, const char *line)

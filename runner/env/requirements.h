@@ -42,8 +42,8 @@ char *requirements_copy_name(const char *line);
 /* Whether a distribution is asked for; `name` as it stands there ("pytest"). */
 bool requirements_have(const char *text, const char *name);
 
-/* Whether the lines NAME==VERSION certainly satisfy the constraint `line`, whatever its marker. It
- * understands only releases of numbers and dots, and equal text. */
+/* Whether the lines NAME==VERSION satisfy the constraint `line` by PEP 440, whatever its marker. A
+ * pre-release counts as any other version. An invalid version satisfies only "==" with its text. */
 bool requirements_is_met(const char *versions, const char *line);
 
 /* Whether no other distribution than `name` is asked for. */

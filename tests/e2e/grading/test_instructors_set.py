@@ -60,8 +60,9 @@ CASES = {
                "plugin of moth is not loaded"),
     "no-doubt": ({"requirements.txt": "dye\n", "work.py": "import yarn\n"}, SET, "not added: dye"),
 }
-# Beside these, the instructor names only `rack`, which needs `beam`, `bolt`, `peg` and `rod`.
-FRAMES = {"rack": {1: ["beam", "bolt", "peg", "rod"]}, "beam": {1: ["nail<3"], 2: ["nail"], 3: ["nail", "hook"]},
+# Beside these, the instructor names only `rack`, which needs `beam`, `bolt`, `peg`, `rod` and `tack`.
+FRAMES = {"rack": {1: ["beam", "bolt", "peg", "rod", "tack"]},
+          "beam": {1: ["nail<3"], 2: ["nail"], 3: ["nail", "hook"]},
           "nail": {1: [], 2: [], 3: []}, "bolt": {1: [], 2: []}, "peg": {1: [], 2: []}, "shelf": {1: ["bolt"]},
           "crate": {1: ["rack"]}, "hook": {1: []}}
 RACK = {"requirements-dev.txt": "rack\n", "conftest.py": "import peg\n",
@@ -73,6 +74,7 @@ PINS = {
     "imported": ("beam==2.0 bolt==1.0 nail==2.0", "import beam", {"beam": 2, "nail": 2}, "bolt==1.0"),
     "no-longer-needed": ("beam==2.0 pytest>=7", "import beam, hook", {"beam": 2}, ""),
     "range": ("beam<2", "from beam import main", {"beam": 1, "nail": 2}, ""),
+    "post-release": ("tack>=2.8", "", {}, ""),
     "needed-by-added": ("shelf bolt==1.0 nail==1.0", "import shelf", {"bolt": 1}, "nail==1.0"),
     "needed-by-named": ("crate bolt==1.0", "import crate, rack", {}, "bolt==1.0"),
     "dynamic": ("bolt==1.0", "__import__('bolt')", {}, "bolt==1.0"),
@@ -98,6 +100,7 @@ def index(tool_wheels: dict[str, bytes]) -> Iterator[Index]:
         for name, versions in {**RELEASES, **FRAMES}.items():
             for version, requires in versions.items():
                 publish(index, name, version, requires)
+        index.add_wheel("tack", "2.9.0.post0")
         index.add_wheel("moth", more={"moth.py": "raise SystemExit('an old plugin')\n",
                                       "moth-1.0.dist-info/entry_points.txt": "[pytest11]\nmoth = moth\n"})
         for version, text in ("1.0", "from collections import Mapping"), ("2.0", ""):

@@ -83,6 +83,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     leave_out(text);
     (void)requirements_have(text, "pytest");
+    (void)requirements_is_met(text, text + strlen(text) / 2);
     (void)requirements_are_pins(text);
     (void)requirements_cover(text, text);
     char *save = NULL;

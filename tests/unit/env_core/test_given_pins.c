@@ -1,3 +1,4 @@
+#include "proto/base/mem.h"
 #include "runner/env/given_pins.h"
 #include "runner/env/graph.h"
 #include "runner/env/requirements.h"
@@ -92,10 +93,42 @@ static void a_range_that_holds_is_no_ignored_pin(void **unused)
     static const char *const met[] = {"a>=2", "a<10,>2.9", "a==2.10", "a==2.*",    "a~=2.3",
                                       "a!=3", "a<=2.10.0", "a!=1.*",  "b==1.0rc1", "a>1 ; b"};
     static const char *const unmet[] = {"a>2.10", "a<2.10.0", "a<3,>=2.11", "a==2.1.*", "a~=2.3.0",
-                                        "a~=1.3", "a!=2.*",   "a>=1rc1",    "b>=0",     "c>=0"};
+                                        "a~=1.3", "a!=2.*",   "a>=3rc1",    "b>=1",     "c>=0"};
     for (size_t i = 0; i < sizeof met / sizeof *met; i++) {
         assert_true(requirements_is_met("ab==0\na==2.10.0\nb==1.0rc1\n", met[i]));
         assert_false(requirements_is_met("ab==0\na==2.10.0\nb==1.0rc1\n", unmet[i]));
+    }
+}
+
+/* The expected values are those of Python's `packaging`. */
+static void versions_compare_as_in_pep_440(void **unused)
+{
+    (void)unused;
+    static const struct {
+        const char *version, *met, *unmet;
+    } rows[] = {
+        {"2.9.0.post0", ">=2.8,>=2.9,>2.8,<3,~=2.8,==2.9.*,!=2.9,==2.9-0,==2.9.REV",
+         ">2.9,<=2.9,==2.9,>2.9.post0,<2.9.post0"},
+        {"2.0rc1", ">=1,>2b3,<2rc2,<=2,==2.*,==v2-C.1,!=2,<2.post1", "<2,>=2,~=2.0,>2rc1"},
+        {"2.0.dev3", "<2a0,>2.dev2,>1.9,<2.dev4", "<2,>=2a0.dev0,>2.dev3"},
+        {"2.0.post1.dev0", ">2.post0,>=2,>2rc1", ">2,<2.post1,>=2.post1"},
+        {"2.1.0+cpu.01", "==2.1,<=2.1,>=2,==2.1+CPU-1,!=2.1+cpu,===2.1.0+cpu.01",
+         ">2.1,!=2.1,==2.1+cu118,===2.1.0"},
+        {"1!1.0", ">2024.1,==1!1.*,~=1!1.0", "==1.0,==1.*,<3"},
+        {"2.10", ">=1rc1,~=2.3.post1,==2.10.0.*,===2.10", "~=2.3.0rc1,===2.10.0,==2.10+cpu"},
+        {"2004d", "==2004d", ">=1,!=1"},
+    };
+    for (size_t i = 0; i < countof(rows); i++) {
+        owned_mem char *versions = mem_printf("a==%s\n", rows[i].version);
+        owned_mem char *met = mem_printf("a%s", rows[i].met);
+        owned_mem char *unmet = mem_strdup(rows[i].unmet);
+        if (!requirements_is_met(versions, met))
+            fail_msg("%s does not meet %s", rows[i].version, met);
+        for (char *rest = unmet; rest;) {
+            owned_mem char *line = mem_printf("a%s", strsep(&rest, ","));
+            if (requirements_is_met(versions, line))
+                fail_msg("%s meets %s", rows[i].version, line);
+        }
     }
 }
 
@@ -122,6 +155,7 @@ int main(void)
         cmocka_unit_test(only_the_pins_may_be_dropped),
         cmocka_unit_test(the_note_quotes_ten_pins_and_imported_ones_first),
         cmocka_unit_test(a_range_that_holds_is_no_ignored_pin),
+        cmocka_unit_test(versions_compare_as_in_pep_440),
         cmocka_unit_test(the_graph_comes_from_the_metadata),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
