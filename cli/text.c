@@ -2,6 +2,7 @@
 
 #include "proto/base/grade.h"
 #include "proto/base/mem.h"
+#include "proto/base/utf8.h"
 
 #include <string.h>
 
@@ -58,26 +59,14 @@ void text_safe_lines(const char *text, size_t max, struct buf *out)
 /* Returns the bytes of the character or colour code at `text`, and its columns in `*width`. */
 static size_t next_glyph(const char *text, size_t *width)
 {
-    static const struct {
-        uint32_t first, last;
-        size_t width;
-    } ranges[] = {{0x300, 0x36f, 0},   {0x1100, 0x115f, 2}, {0x200b, 0x200f, 0},
-                  {0x2e80, 0xa4cf, 2}, {0xac00, 0xd7a3, 2}, {0xf900, 0xfaff, 2},
-                  {0xff00, 0xff60, 2}, {0x1f300, 0x1faff, 2}, {0x20000, 0x3fffd, 2}};
-    const unsigned char *at = (const unsigned char *)text;
-    size_t len = 1;
+    size_t len = utf8_length(text, strnlen(text, 4));
     *width = 0;
-    if (at[0] == 0x1b && at[1] == '[') {
+    if (text[0] == 0x1b && text[1] == '[') {
         len = 2 + strspn(text + 2, "0123456789");
         return len + (text[len] == 'm');
     }
-    uint32_t point = at[0] & (at[0] >= 0xf0 ? 0x07u : at[0] >= 0xe0 ? 0x0fu : 0x1fu);
-    for (; len < 4 && continues(at[len]); len++)
-        point = point << 6 | (at[len] & 0x3fu);
-    *width = 1;
-    for (size_t i = 0; i < countof(ranges); i++)
-        if (point >= ranges[i].first && point <= ranges[i].last)
-            *width = ranges[i].width;
+    len += len == 0;
+    *width = utf8_columns(text, len);
     return len;
 }
 

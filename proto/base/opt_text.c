@@ -2,6 +2,7 @@
 #include "proto/base/opt_row.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/utf8.h"
 
 #include <string.h>
 
@@ -106,15 +107,6 @@ void opt_describe(const struct opt_row *row, struct buf *out)
         buf_puts(out, ")");
 }
 
-/* Columns that a text takes: bytes that continue a UTF-8 character take none. */
-static size_t columns(const char *text, size_t len)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < len; i++)
-        count += ((unsigned char)text[i] & 0xc0) != 0x80;
-    return count;
-}
-
 /* Appends words, breaking lines before `width`; `at` is the column now, lines begin at `indent`. */
 static void wrap(const char *text, size_t at, size_t indent, size_t width, struct buf *out)
 {
@@ -129,7 +121,7 @@ static void wrap(const char *text, size_t at, size_t indent, size_t width, struc
             continue;
         }
         size_t len = strcspn(text, " \n");
-        size_t wide = columns(text, len);
+        size_t wide = utf8_columns(text, len);
         if (!first && at + 1 + wide > width) {
             buf_printf(out, "\n%*s", (int)indent, "");
             at = indent;
@@ -153,7 +145,7 @@ static void help_row(const struct opt_row *row, size_t width, struct buf *out)
     opt_show_flag(row, &flag);
     opt_describe(row, &text);
     buf_puts(out, buf_str(&flag));
-    size_t at = columns(buf_str(&flag), flag.len);
+    size_t at = utf8_columns(buf_str(&flag), flag.len);
     if (at + 2 > HELP_COLUMN) {
         buf_putc(out, '\n');
         at = 0;

@@ -1,26 +1,26 @@
 #include "proto/base/utf8.h"
 
+#include <utf8proc.h>
+
 size_t utf8_length(const void *bytes, size_t left)
 {
-    const unsigned char *at = bytes;
-    if (left == 0)
-        return 0;
-    unsigned char c = at[0];
-    if (c < 0x80)
-        return 1;
-    size_t need = c >= 0xc2 && c <= 0xdf   ? 2
-                  : (c & 0xf0) == 0xe0     ? 3
-                  : c >= 0xf0 && c <= 0xf4 ? 4
-                                           : 0;
-    if (!need || need > left)
-        return 0;
-    for (size_t i = 1; i < need; i++)
-        if ((at[i] & 0xc0) != 0x80)
-            return 0;
-    if ((c == 0xe0 && at[1] < 0xa0) || (c == 0xed && at[1] > 0x9f) || (c == 0xf0 && at[1] < 0x90) ||
-        (c == 0xf4 && at[1] > 0x8f))
-        return 0;
-    return need;
+    utf8proc_int32_t point;
+    utf8proc_ssize_t len = utf8proc_iterate(bytes, (utf8proc_ssize_t)left, &point);
+    return len > 0 ? (size_t)len : 0;
+}
+
+size_t utf8_columns(const char *text, size_t len)
+{
+    size_t columns = 0;
+    for (const char *end = text + len; text < end;) {
+        utf8proc_int32_t point;
+        utf8proc_ssize_t step = utf8proc_iterate((const void *)text, end - text, &point);
+        /* utf8proc gives no column to spacing marks, such as vowels of Hindi, but terminals do. */
+        bool is_one = step <= 1 || utf8proc_category(point) == UTF8PROC_CATEGORY_MC;
+        columns += is_one ? 1 : (size_t)utf8proc_charwidth(point);
+        text += step > 0 ? step : 1;
+    }
+    return columns;
 }
 
 void utf8_repair(const char *text, size_t len, size_t max, struct buf *out)

@@ -14,6 +14,9 @@ bool utf8_is_valid(const char *text, size_t len);
 
 bool utf8_is_ascii(const char *text);
 
+/* Returns the width on a terminal. An invalid byte takes one column. */
+size_t utf8_columns(const char *text, size_t len);
+
 /* Appends the text with U+FFFD in place of each bad byte, cut before `max` bytes at a whole
  * character. */
 void utf8_repair(const char *text, size_t len, size_t max, struct buf *out);

@@ -64,6 +64,10 @@ static void cells_have_their_width(void **unused)
     text_cell("abcdef", 4, true, &out);
     assert_string_equal(buf_str(&out), "abc…");
     assert_int_equal(text_columns(buf_str(&out)), 4);
+    assert_int_equal(text_columns("\u2705"), 2);                   /* a check mark */
+    assert_int_equal(text_columns("\u0e19\u0e49\u0e33"), 2);       /* Thai, with a tone mark */
+    assert_int_equal(text_columns("\u092d\u093e\u0930\u0924"), 4); /* Hindi, with a spacing mark */
+    assert_int_equal(text_columns("\x1b[31m\u674ee\u0301\x1b[0m\xff\xe4"), 5);
 }
 
 static void durations_and_sizes_read_well(void **unused)
