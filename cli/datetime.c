@@ -3,6 +3,7 @@
  * clock, stored in a time_t as if it were UTC. */
 #include "cli/datetime.h"
 
+#include "proto/base/date.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
@@ -52,29 +53,6 @@ static struct tm local_time_in(const char *zone, time_t timestamp)
     return tm;
 }
 
-/* Parses a date and a time without an offset. Returns the rest of the text, or NULL if they are
- * invalid. */
-static const char *parse_wall_time(const char *text, time_t *wall_time)
-{
-    struct tm tm = {0};
-    const char *rest = strptime(text, "%Y-%m-%d", &tm);
-    rest = rest && (*rest == ' ' || *rest == 'T') ? strptime(rest + 1, "%H:%M", &tm) : NULL;
-    rest = rest && *rest == ':' ? strptime(rest + 1, "%S", &tm) : rest;
-    rest = rest && *rest == '.' ? rest + 1 + strspn(rest + 1, "0123456789") : rest;
-    int day = tm.tm_mday;
-    *wall_time = timegm(&tm);
-    /* timegm() moves a day that does not exist, such as 30 February. */
-    return tm.tm_mday == day && tm.tm_year >= 70 ? rest : NULL;
-}
-
-static bool read_offset(const char *text, long *offset_s)
-{
-    struct tm tm = {0};
-    const char *rest = strptime(text, "%z", &tm);
-    *offset_s = tm.tm_gmtoff;
-    return rest != NULL && *rest == '\0';
-}
-
 /* Finds the UTC offset of a wall time in `zone`. Only the offsets of the day before and the day
  * after can apply. If both or neither fit, a change of the clocks repeats or skips that time. */
 static int find_offset(time_t wall_time, const char *zone, const char *text, long *offset_s,
@@ -95,10 +73,11 @@ static int find_offset(time_t wall_time, const char *zone, const char *text, lon
 
 int datetime_read(const char *text, const char *zone, struct buf *out, struct err *err)
 {
-    time_t wall_time = 0;
+    uint64_t wall_ms;
     long offset_s = 0;
-    const char *rest = parse_wall_time(text, &wall_time);
-    if (rest == NULL || (*rest != '\0' && !read_offset(rest, &offset_s)))
+    const char *rest = date_read_time(text, &wall_ms);
+    time_t wall_time = (time_t)(wall_ms / 1000);
+    if (rest == NULL || (*rest != '\0' && !date_read_offset(rest, &offset_s)))
         return err_set(err, ERR_INVALID,
                        "\"%.40s\" is not a date and a time such as \"2027-03-01 23:59\"", text);
     if (*rest == '\0' && is_zone_given(zone) && !is_zone_known(zone))
@@ -119,13 +98,13 @@ int datetime_read(const char *text, const char *zone, struct buf *out, struct er
 
 void datetime_put(const char *timestamp, const char *zone, struct buf *out)
 {
-    time_t wall_time = 0;
+    uint64_t wall_ms;
     long offset_s = 0;
     char formatted[60] = "?";
-    const char *rest = parse_wall_time(timestamp, &wall_time);
-    if (rest != NULL && read_offset(rest, &offset_s)) {
+    const char *rest = date_read_time(timestamp, &wall_ms);
+    if (rest != NULL && date_read_offset(rest, &offset_s)) {
         struct tm tm = local_time_in(!is_zone_given(zone) || is_zone_known(zone) ? zone : "UTC",
-                                     wall_time - offset_s);
+                                     (time_t)(wall_ms / 1000) - offset_s);
         (void)strftime(formatted, sizeof formatted, "%Y-%m-%d %H:%M:%S %Z", &tm);
     }
     buf_puts(out, formatted);

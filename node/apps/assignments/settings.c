@@ -3,17 +3,20 @@
 #include "node/apps/assignments/settings.h"
 
 #include "node/doc/doc_grading.h"
+#include "proto/base/clock.h"
+#include "proto/base/date.h"
 #include "proto/base/mem.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <time.h>
 
 #define ATTEMPTS_MAX  1000
 #define HAND_IN_MAX   ((int64_t)1 << 30)
 #define TIME_ZONE_MAX 64
-#define FIRST_YEAR    2000
+#define DAY_S         86400
+#define YEAR_2000_MS  UINT64_C(946684800000)
 #define TIME_WANTED   "null, or a time with its offset, such as 2027-03-01T23:59:00+01:00"
 
 static int refuse_setting(struct err *err, const char *key, const char *wanted)
@@ -23,54 +26,21 @@ static int refuse_setting(struct err *err, const char *key, const char *wanted)
 
 /* ---- times ----------------------------------------------------------------------------------- */
 
-/* Reads one of the characters `before`, unless that is "", and then exactly `digits` digits. */
-static bool take_number(const char **at, const char *before, int digits, int *out)
+/* The text is stored, and browsers read it too. Each field must therefore have all its digits, as
+ * in RFC 3339, which strptime() does not demand. */
+static bool read_time(const char *text, uint64_t *ms)
 {
-    const char *next = *at + (*before != '\0');
-    int value = 0;
-    if (*before && (!**at || !strchr(before, **at)))
+    char full[CLOCK_TEXT];
+    long offset_s;
+    const char *zone = date_read_time(text, ms);
+    if (!zone || *ms < YEAR_2000_MS || !date_read_offset(zone, &offset_s))
         return false;
-    for (; digits > 0; digits--, next++) {
-        if (!isdigit((unsigned char)*next))
-            return false;
-        value = value * 10 + (*next - '0');
-    }
-    *at = next;
-    *out = value;
-    return true;
-}
-
-static bool read_offset(const char *at, int *seconds)
-{
-    int sign = *at == '-' ? -1 : 1, hours = 0, minutes = 0;
-    if (strcasecmp(at, "Z") != 0 && (!take_number(&at, "+-", 2, &hours) ||
-                                     !take_number(&at, *at == ':' ? ":" : "", 2, &minutes) || *at))
-        return false;
-    *seconds = sign * (hours * 60 + minutes) * 60;
-    return hours < 24 && minutes < 60;
-}
-
-static bool read_time(const char *at, uint64_t *ms)
-{
-    struct tm parsed = {0};
-    int offset_s, fraction_ms = 0;
-    if (!take_number(&at, "", 4, &parsed.tm_year) || !take_number(&at, "-", 2, &parsed.tm_mon) ||
-        !take_number(&at, "-", 2, &parsed.tm_mday) ||
-        !take_number(&at, "Tt ", 2, &parsed.tm_hour) || !take_number(&at, ":", 2, &parsed.tm_min) ||
-        parsed.tm_year < FIRST_YEAR)
-        return false;
-    if (take_number(&at, ":", 2, &parsed.tm_sec) && *at == '.')
-        for (int unit = 100; isdigit((unsigned char)*++at); unit /= 10)
-            fraction_ms += (*at - '0') * unit;
-    parsed.tm_year -= 1900;
-    parsed.tm_mon -= 1;
-    struct tm normal = parsed;
-    time_t seconds = timegm(&normal);
-    if (!read_offset(at, &offset_s) || normal.tm_mon != parsed.tm_mon ||
-        normal.tm_mday != parsed.tm_mday || normal.tm_min != parsed.tm_min)
-        return false;
-    *ms = (uint64_t)(seconds - offset_s) * 1000 + (uint64_t)fraction_ms;
-    return true;
+    clock_format(*ms, full);
+    *ms -= (uint64_t)offset_s * 1000;
+    size_t clock_len = zone - text == sizeof "2027-03-01T23:59" - 1 ? 5 : 8;
+    return strncmp(text, full, 10) == 0 && strncmp(text + 11, full + 11, clock_len) == 0 &&
+           !isspace((unsigned char)*zone) && strlen(zone) != strlen("+01") &&
+           labs(offset_s) < DAY_S;
 }
 
 int deadline_read(struct deadline *out, const json_t *value, struct err *err)
