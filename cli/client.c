@@ -4,6 +4,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/id.h"
 #include "proto/base/mem.h"
+#include "proto/base/percent.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -264,7 +265,7 @@ static void add_filter(const char *name, const char *value, struct buf *path)
     if (value == NULL)
         return;
     buf_printf(path, "&%s=", name);
-    http_escape(value, "", path);
+    percent_encode(value, "", path);
 }
 
 /* Handles one page; returns the cursor of the next, owned, or NULL at the end. */

@@ -19,6 +19,7 @@
 #include "cli/warnings.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "proto/base/percent.h"
 
 #include <signal.h>
 #include <string.h>
@@ -381,7 +382,7 @@ static int listen(struct follow *self, struct err *err)
     buf_printf(&path, "/evaluation/%s/events?early=1&turns=1", self->options->id);
     if (self->event_id[0] != '\0') {
         buf_puts(&path, "&after=");
-        http_escape(self->event_id, "", &path);
+        percent_encode(self->event_id, "", &path);
     }
     self->is_streamed = false;
     json_array_clear(self->long_turns); /* each stream reports them anew */

@@ -621,16 +621,3 @@ int http_insist(struct http_client *self, const struct http_request *request, ui
     }
     return rc;
 }
-
-void http_escape(const char *text, const char *keep, struct buf *out)
-{
-    for (; *text != '\0'; text++) {
-        unsigned char c = (unsigned char)*text;
-        bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                     strchr("-._~", c) != NULL || strchr(keep, c) != NULL;
-        if (plain)
-            buf_putc(out, (char)c);
-        else
-            buf_printf(out, "%%%02X", c);
-    }
-}

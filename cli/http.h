@@ -112,9 +112,6 @@ int http_insist(struct http_client *self, const struct http_request *request, ui
 
 void http_answer_fini(struct http_answer *self);
 
-/* Appends `text` percent-encoded for a path or a query, but for the characters in `keep`. */
-void http_escape(const char *text, const char *keep, struct buf *out);
-
 static inline void http_close_at(struct http_client **self)
 {
     if (*self != NULL)

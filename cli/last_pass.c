@@ -4,6 +4,7 @@
 #include "cli/datetime.h"
 #include "cli/text.h"
 #include "proto/base/mem.h"
+#include "proto/base/percent.h"
 
 #include <string.h>
 
@@ -55,7 +56,7 @@ void last_pass_put(struct http_client *http, const struct result *result, struct
         struct err err = ERR_INIT;
         owned_buf path = BUF_INIT;
         buf_printf(&path, "/evaluation/%s/history/", result->id);
-        http_escape(result->projects[i].name, "", &path);
+        percent_encode(result->projects[i].name, "", &path);
         owned_json *history = client_get_json(http, buf_str(&path), &err);
         if (!history)
             return;

@@ -3,6 +3,7 @@
 #include "cli/text.h"
 #include "cli/unpack.h"
 #include "proto/base/mem.h"
+#include "proto/base/percent.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -33,7 +34,7 @@ static int write_project(struct http_client *http, const char *id, const char *p
     if (strchr(project, '/') != NULL || project[strspn(project, ".")] == '\0')
         return err_set(err, ERR_CORRUPT, "the node sent a project's name that is no folder name");
     buf_printf(&path, "/evaluation/%s/sources/", id);
-    http_escape(project, "", &path);
+    percent_encode(project, "", &path);
     if (http_expect(http, &(struct http_request){.path = buf_str(&path)}, &answer, err) != 0) {
         if (answer.status != 404 && answer.status != 410)
             return err->code;

@@ -10,6 +10,7 @@
 #include "cli/warnings.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/percent.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -25,7 +26,7 @@ void worksheet_add_query(struct buf *path, const char *name, const char *value)
     if (value == NULL)
         return;
     buf_printf(path, "%c%s=", strchr(buf_str(path), '?') != NULL ? '&' : '?', name);
-    http_escape(value, "", path);
+    percent_encode(value, "", path);
 }
 
 int worksheet_save(const char *file, const struct buf *body, mode_t mode, struct err *err)

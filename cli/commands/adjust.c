@@ -9,6 +9,7 @@
 #include "cli/verb.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/percent.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -290,7 +291,7 @@ static int edit_project(struct http_client *http, const char *id, const struct a
     if (project == NULL)
         return err->code;
     buf_puts(&path, self->points.count > 0 ? "/points/" : "/marks/");
-    http_escape(project, "", &path);
+    percent_encode(project, "", &path);
     const struct http_request request = {.method = self->undo ? "DELETE" : "PUT",
                                          .path = buf_str(&path),
                                          .json = self->undo ? NULL : buf_str(body)};

@@ -20,6 +20,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/id.h"
 #include "proto/base/mem.h"
+#include "proto/base/percent.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -543,7 +544,7 @@ static int change_student(struct invocation *self, const json_t *change, outcome
     if (student == NULL)
         return err->code;
     buf_puts(&rest, "/students/");
-    http_escape(json_in_str(student, "id", ""), "", &rest);
+    percent_encode(json_in_str(student, "id", ""), "", &rest);
     struct http_request request = {.method = "PUT", .path = buf_str(&rest), .json = body};
     if (self->options->is_dry_run)
         return preview_edit(self, request, err);
@@ -587,7 +588,7 @@ static int list_attempts(struct invocation *self, struct err *err)
     if (student == NULL)
         return err->code;
     buf_puts(&query, "?student=");
-    http_escape(json_in_str(student, "id", ""), "", &query);
+    percent_encode(json_in_str(student, "id", ""), "", &query);
     if (request_assignment(self, (struct http_request){.path = buf_str(&query)}, err) != 0)
         return err->code;
     assignment_put_attempts(self->assignment, verb_width(), &out);

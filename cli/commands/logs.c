@@ -3,6 +3,7 @@
 #include "cli/resolve.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "proto/base/percent.h"
 
 #include <string.h>
 #include <time.h>
@@ -100,9 +101,9 @@ static int print_module(const struct logs_options *self, struct http_client *htt
 {
     owned_buf path = BUF_INIT;
     buf_printf(&path, "/evaluation/%s/logs/", id);
-    http_escape(project, "", &path);
+    percent_encode(project, "", &path);
     buf_putc(&path, '/');
-    http_escape(module, "/", &path);
+    percent_encode(module, "/", &path);
     if (self->follow)
         return follow(http, buf_str(&path), err);
     buf_puts(&path, self->full ? "?full=1" : "");

@@ -8,6 +8,7 @@
 #include "cli/verb.h"
 #include "proto/base/grade.h"
 #include "proto/base/mem.h"
+#include "proto/base/percent.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -177,7 +178,7 @@ static int run(const void *options, const struct opt_list *operands, const struc
     buf_printf(&path, "/evaluation?limit=%lld&all=1", (long long)self->limit);
     if (self->status != NULL) {
         buf_puts(&path, "&status=");
-        http_escape(self->status, "", &path);
+        percent_encode(self->status, "", &path);
     }
     owned_json *list = client_get_json(http, buf_str(&path), &err);
     if (list == NULL)

@@ -14,6 +14,7 @@
 #include "proto/base/folders.h"
 #include "proto/base/ini.h"
 #include "proto/base/mem.h"
+#include "proto/base/percent.h"
 #include "proto/base/shell.h"
 #include "proto/base/str.h"
 
@@ -71,7 +72,7 @@ static char *project_route(const struct repro *self, const char *target, const c
 {
     owned_buf path = BUF_INIT;
     buf_printf(&path, "/evaluation/%s/%s/", self->id, target);
-    http_escape(self->project, "", &path);
+    percent_encode(self->project, "", &path);
     buf_puts(&path, more);
     return buf_steal(&path);
 }
@@ -118,7 +119,7 @@ static int find_module(struct repro *self, bool *is_instructors, struct err *err
 {
     owned_buf path = BUF_INIT;
     buf_printf(&path, "/evaluation/%s?must_match=1&project=", self->id);
-    http_escape(self->project, "", &path);
+    percent_encode(self->project, "", &path);
     owned_json *document = client_get_json(self->http, buf_str(&path), err);
     if (document == NULL)
         return err->code;

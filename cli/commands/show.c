@@ -13,6 +13,7 @@
 #include "cli/resolve.h"
 #include "proto/base/mem.h"
 #include "proto/base/people.h"
+#include "proto/base/percent.h"
 
 #include <string.h>
 
@@ -123,7 +124,7 @@ static int show_recipe(struct http_client *http, const struct result *result, co
     owned_buf path = BUF_INIT;
     owned_answer answer = {0};
     buf_printf(&path, "/evaluation/%s/recipes/", result->id);
-    http_escape(project != NULL ? project : result->projects[0].name, "", &path);
+    percent_encode(project != NULL ? project : result->projects[0].name, "", &path);
     if (http_expect(http, &(struct http_request){.path = buf_str(&path)}, &answer, err) != 0)
         return err->code;
     verb_print_safe(&answer.body);

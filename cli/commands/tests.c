@@ -6,6 +6,7 @@
 #include "cli/verb.h"
 #include "cli/resolve.h"
 #include "proto/base/mem.h"
+#include "proto/base/percent.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -209,7 +210,7 @@ static char *find_project(struct http_client *http, const char *id, const char *
         return NULL;
     owned_buf path = BUF_INIT;
     buf_printf(&path, "/evaluation/%s?must_match=1&project=", id);
-    http_escape(wanted, "", &path);
+    percent_encode(wanted, "", &path);
     owned_json *document = client_get_json(http, buf_str(&path), err);
     if (document == NULL)
         return NULL;

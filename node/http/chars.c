@@ -48,29 +48,3 @@ bool chars_same_n(const char *text, size_t len, const char *other)
 }
 
 bool chars_same(const char *a, const char *b) { return chars_same_n(a, strlen(a), b); }
-
-bool chars_escapes_ok(const char *text, size_t len)
-{
-    for (size_t i = 0; i < len; i++) {
-        if (text[i] != '%')
-            continue;
-        if (len - i < 3 || chars_hex(text[i + 1]) < 0 || chars_hex(text[i + 2]) < 0)
-            return false;
-        if (text[i + 1] == '0' && text[i + 2] == '0')
-            return false;
-        i += 2;
-    }
-    return true;
-}
-
-void chars_unescape(struct buf *out, const char *text, size_t len, bool plus)
-{
-    for (size_t i = 0; i < len; i++) {
-        if (text[i] == '%' && len - i >= 3) {
-            buf_putc(out, (char)(chars_hex(text[i + 1]) * 16 + chars_hex(text[i + 2])));
-            i += 2;
-        } else {
-            buf_putc(out, plus && text[i] == '+' ? ' ' : text[i]);
-        }
-    }
-}

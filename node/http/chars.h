@@ -1,8 +1,6 @@
-/* chars: the character classes of RFC 9110, 3986 and 2046, and percent escapes. */
+/* chars: the character classes of RFC 9110, 3986 and 2046. */
 #ifndef NODE_HTTP_CHARS_H
 #define NODE_HTTP_CHARS_H
-
-#include "proto/base/buf.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -23,12 +21,5 @@ void chars_lower_all(char *text, size_t len);
 /* Equal but for ASCII case. */
 bool chars_same(const char *a, const char *b);
 bool chars_same_n(const char *text, size_t len, const char *other);
-
-/* Whether every "%" is followed by two digits, none of them being %00. */
-bool chars_escapes_ok(const char *text, size_t len);
-
-/* Appends the bytes that `text` stands for, whose escapes are in order. `plus` makes "+" a blank.
- */
-void chars_unescape(struct buf *out, const char *text, size_t len, bool plus);
 
 #endif

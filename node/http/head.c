@@ -1,6 +1,7 @@
 #include "node/http/head.h"
 
 #include "node/http/chars.h"
+#include "proto/base/percent.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -69,7 +70,7 @@ static size_t segment_len(const char *at)
 static const char *check_path(const char *path)
 {
     size_t len = strlen(path);
-    if (!chars_escapes_ok(path, len))
+    if (!percent_decode(path, len, false, NULL))
         return "http-escape";
     for (const char *at = path; *at == '/' || *at == '%';) {
         at += *at == '/' ? 1 : 3;
@@ -149,7 +150,7 @@ static const char *split_target(struct http_head *self, char *target)
     else
         query = target + strlen(target);
     self->query = place_of(self, query);
-    if (!chars_escapes_ok(query, strlen(query)))
+    if (!percent_decode(query, strlen(query), false, NULL))
         return "http-escape";
     return check_path(target);
 }

@@ -2,6 +2,7 @@
 
 #include "node/http/chars.h"
 #include "node/http/head.h"
+#include "proto/base/percent.h"
 
 #include <assert.h>
 #include <string.h>
@@ -150,10 +151,10 @@ static bool read_extended(struct buf *out, const char *value)
     if (!text || !chars_same_n(value, (size_t)(quote - value), "utf-8"))
         return false;
     text++;
-    if (!chars_escapes_ok(text, strlen(text)))
+    if (!percent_decode(text, strlen(text), false, NULL))
         return false;
     buf_clear(out);
-    chars_unescape(out, text, strlen(text), false);
+    percent_decode(text, strlen(text), false, out);
     return true;
 }
 

@@ -1,6 +1,6 @@
 #include "node/http/query.h"
 
-#include "node/http/chars.h"
+#include "proto/base/percent.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -15,11 +15,11 @@ static void add(struct query *self, const char *text, size_t len)
     const char *equals = memchr(text, '=', len);
     size_t name_len = equals ? (size_t)(equals - text) : len;
     self->names[self->count] = self->text.len;
-    chars_unescape(&self->text, text, name_len, true);
+    percent_decode(text, name_len, true, &self->text);
     buf_putc(&self->text, '\0');
     self->values[self->count] = self->text.len;
     if (equals)
-        chars_unescape(&self->text, equals + 1, len - name_len - 1, true);
+        percent_decode(equals + 1, len - name_len - 1, true, &self->text);
     buf_putc(&self->text, '\0');
     self->count++;
 }

@@ -1,6 +1,7 @@
 #include "node/http/router.h"
 
 #include "node/http/chars.h"
+#include "proto/base/percent.h"
 
 #include <assert.h>
 #include <string.h>
@@ -13,7 +14,7 @@ static void add_param(struct router_match *self, const char *name, size_t name_l
     self->name_lens[self->count] = name_len;
     self->values[self->count] = self->text.len;
     self->count++;
-    chars_unescape(&self->text, value, value_len, false);
+    percent_decode(value, value_len, false, &self->text);
     buf_putc(&self->text, '\0');
 }
 
@@ -21,7 +22,7 @@ static void add_param(struct router_match *self, const char *name, size_t name_l
 static bool is_literal(const char *text, size_t len, const char *want, size_t want_len)
 {
     owned_buf plain = BUF_INIT;
-    chars_unescape(&plain, text, len, false);
+    percent_decode(text, len, false, &plain);
     return plain.len == want_len && memcmp(buf_str(&plain), want, want_len) == 0;
 }
 

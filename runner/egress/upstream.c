@@ -1,6 +1,7 @@
 #include "runner/egress/upstream.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/percent.h"
 #include "runner/egress/policy.h"
 
 #include <sodium.h>
@@ -48,23 +49,11 @@ bool egress_is_proxy_variable(const char *variable)
     return false;
 }
 
-static int hex(char c)
-{
-    static const char digits[] = "0123456789abcdef";
-    const char *at = c ? strchr(digits, c >= 'A' && c <= 'F' ? c - 'A' + 'a' : c) : NULL;
-    return at ? (int)(at - digits) : -1;
-}
-
 /* "Basic …" of a URL's user part, whose percent escapes are undone. Returns owned. */
 static char *authorization_of(const char *user, size_t len)
 {
     owned_buf plain = BUF_INIT;
-    for (size_t i = 0; i < len; i++) {
-        bool is_escape =
-            user[i] == '%' && i + 2 < len && hex(user[i + 1]) >= 0 && hex(user[i + 2]) >= 0;
-        buf_putc(&plain, is_escape ? (char)(hex(user[i + 1]) * 16 + hex(user[i + 2])) : user[i]);
-        i += is_escape ? 2 : 0;
-    }
+    percent_decode(user, len, false, &plain);
     if (!memchr(buf_str(&plain), ':', plain.len))
         buf_putc(&plain, ':');
     size_t room = sodium_base64_encoded_len(plain.len, sodium_base64_VARIANT_ORIGINAL);

@@ -1,19 +1,10 @@
-/* Validates, escapes and unescapes the branch, tag and folder names in repository URLs. The rules
- * for branches are those of git-check-ref-format(1). */
+/* Validates the branch, tag and folder names in repository URLs. The rules for branches are those
+ * of git-check-ref-format(1). */
 #include "runner/git/names.h"
 
 #include "proto/base/mem.h"
-#include "runner/git/ascii.h"
 
 #include <string.h>
-
-static int hex_value(char c)
-{
-    if (ascii_is_digit(c))
-        return c - '0';
-    c = ascii_lower(c);
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
 
 bool git_branch_is_valid(const char *name)
 {
@@ -59,41 +50,4 @@ bool git_name_is_valid(const char *name)
     return git_branch_is_valid(first) && git_folder_is_valid(name);
 }
 
-bool git_name_unescape(const char *text, size_t len, char *out, size_t size)
-{
-    size_t at = 0;
-    for (size_t i = 0; i < len; i++) {
-        char c = text[i];
-        if (c == '%') {
-            int high = i + 2 < len ? hex_value(text[i + 1]) : -1;
-            int low = high >= 0 ? hex_value(text[i + 2]) : -1;
-            if (high < 0 || low < 0 || (high == 0 && low == 0))
-                return false;
-            c = (char)(high * 16 + low);
-            i += 2;
-        }
-        if (at + 1 >= size)
-            return false;
-        out[at++] = c;
-    }
-    out[at] = '\0';
-    return true;
-}
-
-size_t git_count_hex(const char *text)
-{
-    size_t len = 0;
-    while (hex_value(text[len]) >= 0)
-        len++;
-    return len;
-}
-
-void git_name_put_escaped(const char *text, struct buf *out)
-{
-    for (; *text; text++) {
-        if (ascii_is_alnum(*text) || strchr("-._~/+@,=", *text))
-            buf_putc(out, *text);
-        else
-            buf_printf(out, "%%%02X", (unsigned char)*text);
-    }
-}
+size_t git_count_hex(const char *text) { return strspn(text, "0123456789abcdefABCDEF"); }

@@ -1,9 +1,6 @@
-/* names: validates the branch, tag and folder names in repository URLs, and converts their percent
- * escapes. No I/O. */
+/* names: validates the branch, tag and folder names in repository URLs. No I/O. */
 #ifndef GIT_NAMES_H
 #define GIT_NAMES_H
-
-#include "proto/base/buf.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -20,13 +17,6 @@ bool git_folder_is_valid(const char *path);
 /* Whether `name` can be a branch followed by a folder, as in "main/hw1": it is a valid path, and
  * its first segment is a valid branch name. */
 bool git_name_is_valid(const char *name);
-
-/* Decodes percent escapes into `out`. Returns false if an escape is malformed or stands for NUL, or
- * if the result does not fit into `size` bytes. */
-bool git_name_unescape(const char *text, size_t len, char *out, size_t size);
-
-/* Appends `text` with the percent escapes that the path of a URL needs. */
-void git_name_put_escaped(const char *text, struct buf *out);
 
 /* Returns the number of hexadecimal digits at the start of `text`. */
 size_t git_count_hex(const char *text);

@@ -1,6 +1,7 @@
 /* What is said to a git host of a commit, and where; without I/O. */
 #include "proto/base/json.h"
 #include "proto/base/mem.h"
+#include "proto/base/percent.h"
 #include "proto/base/utf8.h"
 #include "runner/git/status.h"
 
@@ -87,23 +88,12 @@ void status_base_find(struct status_base *self, const struct git_url *url, const
 
 void status_base_fini(struct status_base *self) { mem_free_at(&self->url); }
 
-/* A path of GitLab's is one segment of the URL. */
-static void put_escaped(const char *text, bool keeps_slash, struct buf *out)
-{
-    for (; *text; text++) {
-        if (is_plain(*text) || (keeps_slash && *text == '/'))
-            buf_putc(out, *text);
-        else
-            buf_printf(out, "%%%02X", (unsigned char)*text);
-    }
-}
-
 void status_put_url(const struct status_base *base, const char *path, const char *commit,
                     struct buf *out)
 {
     bool is_gitlab = base->kind == STATUS_GITLAB;
     buf_printf(out, "%s/%s/", base->url, is_gitlab ? "projects" : "repos");
-    put_escaped(path, !is_gitlab, out);
+    percent_encode(path, is_gitlab ? "" : "/", out); /* GitLab takes the path as one segment */
     buf_printf(out, "/statuses/%s", commit);
 }
 

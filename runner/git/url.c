@@ -1,11 +1,13 @@
 #include "runner/git/url.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/percent.h"
 #include "runner/git/ascii.h"
 #include "runner/git/page.h"
 
 #include <string.h>
 
+#define PATH_MARKS   "/+@,=" /* need no escape in the path of a URL */
 #define REFUSED(...) err_refuse(err, ERR_UNPROCESSABLE, "repo-url", __VA_ARGS__)
 #define OID_LEN      (GIT_OID_HEX - 1)
 
@@ -37,12 +39,13 @@ static int take_name(struct git_url *self, const char *before, const char *name,
 
 static int read_version(struct git_url *self, const struct git_page *page, struct err *err)
 {
-    char name[GIT_NAME_MAX + 1];
+    owned_buf decoded = BUF_INIT;
     size_t len = page->len;
     while (len > 0 && page->name[len - 1] == '/')
         len--;
-    if (!git_name_unescape(page->name, len, name, sizeof name))
+    if (!percent_decode(page->name, len, false, &decoded) || decoded.len > GIT_NAME_MAX)
         return REFUSED("the name of the branch has more than 384 bytes or contains an invalid escape");
+    const char *name = buf_str(&decoded);
     size_t hex = git_count_hex(name);
     bool is_whole = name[hex] == '\0';
     if (!git_name_is_valid(name))
@@ -322,9 +325,9 @@ void git_url_put(const struct git_url *self, struct buf *out)
     if (self->want == GIT_WANT_DEFAULT)
         return;
     buf_puts(out, "/tree/");
-    git_name_put_escaped(self->want == GIT_WANT_COMMIT ? self->commit : self->name, out);
+    percent_encode(self->want == GIT_WANT_COMMIT ? self->commit : self->name, PATH_MARKS, out);
     if (self->folder[0]) {
         buf_putc(out, '/');
-        git_name_put_escaped(self->folder, out);
+        percent_encode(self->folder, PATH_MARKS, out);
     }
 }

@@ -1,7 +1,7 @@
 #include "node/apps/accounts/login.h"
 
-#include "node/http/chars.h"
 #include "node/http/query.h"
+#include "proto/base/percent.h"
 
 #include <string.h>
 
@@ -32,7 +32,7 @@ static int decode_form(struct login *self, struct err *err)
     const struct buf *encoded = &self->fields[LOGIN_ENCODED];
     const char *text = buf_str(encoded);
     struct query query = {0};
-    if (strlen(text) != encoded->len || !chars_escapes_ok(text, encoded->len))
+    if (strlen(text) != encoded->len || !percent_decode(text, encoded->len, false, NULL))
         return err_refuse(err, ERR_INVALID, "login-fields", "the form is not URL-encoded");
     /* Reserve all space at once, so that no reallocation leaves a copy of the password. */
     buf_reserve(&query.text, encoded->len + (size_t)2 * QUERY_PARAMS_MAX + 2);
