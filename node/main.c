@@ -9,6 +9,7 @@
 #include "node/store/backup.h"
 #include "node/store/verify.h"
 #include "proto/base/mem.h"
+#include "proto/base/saved.h"
 #include "runner/cache/cache_share.h"
 #include "runner/child/forkserver.h"
 #include "runner/env/describe.h"
@@ -93,6 +94,7 @@ int main(int argc, char **argv)
         return run_helper(argc, argv);
     if (argc > 1 && strcmp(argv[1], "node") == 0) {
         machine_keep_secrets();
+        saved_prepare(); /* glibc looks for its modules only once, even if that fails */
         return node_main(argc - 1, argv + 1);
     }
     char *data_dir = node_options_data_dir();

@@ -101,8 +101,9 @@ static int put_program(struct json_out *json, const char *name, const char *path
                        "%.300s: the file extension must name the language: .py, .c or .cpp", path);
     if (file_read(path, SOURCE_MAX, &bytes, err))
         return err->code;
-    if (!saved_decode(bytes.data, bytes.len, &text))
-        return err_set(err, ERR_INVALID, "%.300s: this is not a text file", path);
+    size_t bad_line = saved_decode(bytes.data, bytes.len, &text);
+    if (bad_line)
+        return err_set(err, ERR_INVALID, "%.300s: line %zu " SAVED_NOT_UTF8, path, bad_line);
     json_out_key_object(json, name);
     json_out_key_str(json, "source", buf_str(&text));
     json_out_key_str(json, "language", extension + 1);

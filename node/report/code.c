@@ -116,11 +116,12 @@ static int take_content(void *arg, const char *bytes, size_t len, struct err *er
     return 0;
 }
 
-static bool is_binary(const struct buf *bytes)
+/* Zeros alone do not make a file binary: PowerShell's >> appends UTF-16 to any text. */
+static bool is_binary(const struct buf *bytes, const struct buf *text)
 {
     const char *at = buf_str(bytes);
     bool is_utf16 = strncmp(at, "\xff\xfe", 2) == 0 || strncmp(at, "\xfe\xff", 2) == 0;
-    return !is_utf16 && memchr(at, '\0', bytes->len) != NULL;
+    return !is_utf16 && memchr(at, '\0', bytes->len) && saved_is_garbled(buf_str(text));
 }
 
 /* Returns the length of the content without a UTF-8 character that truncation has split. Such a
@@ -138,11 +139,11 @@ static void put_text(const struct file *self, struct buf *to)
 {
     struct json_out out;
     owned_buf text = BUF_INIT;
-    bool is_text = !self->link && !is_binary(&self->content);
+    size_t bad_line = saved_decode(buf_str(&self->content), whole_length(self), &text);
+    bool is_text = !self->link && !is_binary(&self->content, &text);
     const char *note = self->link;
-    if (is_text && !saved_decode(buf_str(&self->content), whole_length(self), &text))
-        note =
-            "This file is not UTF-8. It is shown as Windows-1252, so some characters may be wrong.";
+    if (is_text && bad_line)
+        note = "This file is not UTF-8, so some characters may be missing.";
     json_out_init(&out, to);
     json_out_open_object(&out);
     json_out_key_str(&out, "path", self->path);

@@ -289,10 +289,17 @@ bool ini_has_section(const char *text, const char *name)
     return read_lines(reader, text) != 0;
 }
 
+bool ini_is_garbled(const struct ini_row *row)
+{
+    return saved_is_garbled(row->key) || saved_is_garbled(row->value);
+}
+
 char *ini_explain_mistake(const struct ini_row *row)
 {
     if (row->setting == SETTING_MISTAKE)
         return mem_strdup(row->value);
+    if (ini_is_garbled(row))
+        return mem_strdup(INI_GARBLED);
     if (row->setting == SETTING_UNKNOWN_SECTION)
         return setting_explain_unknown(row->section, true);
     if (row->setting == SETTING_UNKNOWN_KEY && !setting_is_format_key(row->key))

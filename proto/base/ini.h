@@ -25,6 +25,9 @@
 /* The note on a repeated key, after its name. */
 #define INI_REPEATED "is set again, and only the last value counts"
 
+/* The remark on a row for which ini_is_garbled() holds. */
+#define INI_GARBLED "the setting is not UTF-8; save the file as UTF-8"
+
 struct json_out;
 
 struct ini_row {
@@ -57,8 +60,11 @@ void ini_read_all(const char *text, ini_row_fn *fn, void *arg);
 /* Whether the text has the section, even an empty one. Ignores letter case and mistakes. */
 bool ini_has_section(const char *text, const char *name);
 
-/* Returns an owned message if the row cannot be parsed, has an unknown section or key, or has a
- * value that its type does not allow. Otherwise returns NULL. */
+/* Whether the key or the value was saved in an encoding that saved_text() does not read. */
+bool ini_is_garbled(const struct ini_row *row);
+
+/* Returns an owned message if the row cannot be parsed, is garbled, has an unknown section or key,
+ * or has a value that its type does not allow. Otherwise returns NULL. */
 char *ini_explain_mistake(const struct ini_row *row);
 
 /* Appends [section, key, value, line, text, mistake, is_for_project] to an open JSON array,

@@ -49,7 +49,7 @@ json_t *json_in_saved(const char *bytes, size_t len, struct err *err)
     owned_buf text = BUF_INIT, plain = BUF_INIT;
     buf_reserve(&text, 3 * len); /* neither moves: no copy is left behind */
     buf_reserve(&plain, 3 * len);
-    bool is_unicode = saved_decode(bytes, len, &text);
+    bool is_unicode = saved_decode(bytes, len, &text) == 0;
     put_plain_blanks(&text, &plain);
     json_t *value = is_unicode ? json_in_parse(buf_str(&plain), plain.len, err)
                                : json_in_parse(bytes, len, err);

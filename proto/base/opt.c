@@ -247,6 +247,8 @@ static int take_config_line(struct parse *self, const char *line, size_t len)
     owned_buf key = BUF_INIT, value = BUF_INIT;
     ini_value(line, (size_t)(equals - line), &key);
     ini_value(equals + 1, len - (size_t)(equals - line) - 1, &value);
+    if (saved_is_garbled(buf_str(&value)))
+        return err_set(self->err, ERR_INVALID, "%sthe value " SAVED_NOT_UTF8, place);
     const struct opt_row *row = find_key(self->table, buf_str(&key));
     return row != NULL ? take_items(self, row, buf_str(&value))
                        : refuse_unknown(self, place, buf_str(&key), true);

@@ -1,109 +1,95 @@
-/* Normalises a user's text file in three passes: detect the encoding and convert to UTF-8, replace
- * special spaces, and unify line ends. The last two passes only shrink the text, and so work in
- * place. */
+/* Normalises a user's text file in three passes: convert to UTF-8, replace special spaces, and
+ * unify line ends. The last two passes only shrink the text, and so work in place. */
 #include "proto/base/saved.h"
 
 #include "proto/base/mem.h"
 #include "proto/base/utf8.h"
 
+#include <iconv.h>
 #include <stdint.h>
 #include <string.h>
 
-/* 0x80 … 0x9f of Windows-1252; the rest is as in Latin-1. Bytes without a meaning are U+FFFD. */
-static const uint16_t windows_1252[32] = {
-    0x20ac, 0xfffd, 0x201a, 0x0192, 0x201e, 0x2026, 0x2020, 0x2021, 0x02c6, 0x2030, 0x0160,
-    0x2039, 0x0152, 0xfffd, 0x017d, 0xfffd, 0xfffd, 0x2018, 0x2019, 0x201c, 0x201d, 0x2022,
-    0x2013, 0x2014, 0x02dc, 0x2122, 0x0161, 0x203a, 0x0153, 0xfffd, 0x017e, 0x0178};
+#define UTF8_MARK   "\xef\xbb\xbf"
+#define REPLACEMENT "\xef\xbf\xbd"
 
-static void put_code_point(struct buf *out, uint32_t point)
+/* ---- encodings ------------------------------------------------------------------------------- */
+
+void saved_prepare(void)
 {
-    if (point == 0)
-        return;
-    if (point < 0x80) {
-        buf_putc(out, (char)point);
-    } else if (point < 0x800) {
-        buf_putc(out, (char)(0xc0 | point >> 6));
-    } else if (point < 0x10000) {
-        buf_putc(out, (char)(0xe0 | point >> 12));
-        buf_putc(out, (char)(0x80 | (point >> 6 & 0x3f)));
-    } else {
-        buf_putc(out, (char)(0xf0 | point >> 18));
-        buf_putc(out, (char)(0x80 | (point >> 12 & 0x3f)));
-        buf_putc(out, (char)(0x80 | (point >> 6 & 0x3f)));
+    static iconv_t kept; /* glibc unloads a module that no converter uses */
+    if (!kept)
+        kept = iconv_open("UTF-8", "UTF-16LE");
+}
+
+/* Returns iconv's name of the UTF-16 whose byte order mark begins the bytes, or NULL. */
+static const char *find_utf16(const char *bytes, size_t len)
+{
+    if (len >= 2 && memcmp(bytes, "\xff\xfe", 2) == 0)
+        return "UTF-16LE";
+    return len >= 2 && memcmp(bytes, "\xfe\xff", 2) == 0 ? "UTF-16BE" : NULL;
+}
+
+/* Converts between UTF-8 and UTF-16. A unit of UTF-16 that cannot be converted becomes the byte
+ * 0xff, which is invalid in UTF-8. So does every unit if the system lacks the converter. */
+static void convert(const char *to, const char *from, const char *bytes, size_t len,
+                    struct buf *out)
+{
+    iconv_t converter = iconv_open(to, from);
+    bool is_open = (intptr_t)converter != -1;
+    size_t room = 2 * len;
+    char *in = (char *)(uintptr_t)bytes, *start = buf_reserve(out, room), *end = start;
+    while (len > 0 && (!is_open || iconv(converter, &in, &len, &end, &room) == (size_t)-1)) {
+        size_t unit = len < 2 ? len : 2;
+        *end++ = '\xff';
+        room--;
+        in += unit;
+        len -= unit;
     }
-    if (point >= 0x80)
-        buf_putc(out, (char)(0x80 | (point & 0x3f)));
+    buf_added(out, (size_t)(end - start));
+    if (is_open)
+        iconv_close(converter);
 }
 
-/* Converts UTF-16 to UTF-8. Unpaired surrogates become U+FFFD. */
-static void put_utf16(const uint8_t *at, size_t len, bool is_big_endian, struct buf *out)
+size_t saved_decode(const void *bytes, size_t len, struct buf *out)
 {
-    for (size_t i = 0; i + 1 < len; i += 2) {
-        uint32_t unit = (uint32_t)at[i + !is_big_endian] << 8 | at[i + is_big_endian];
-        if (unit >= 0xd800 && unit < 0xdc00 && i + 3 < len) {
-            uint32_t low = (uint32_t)at[i + 2 + !is_big_endian] << 8 | at[i + 2 + is_big_endian];
-            if (low >= 0xdc00 && low < 0xe000) {
-                put_code_point(out, 0x10000 + ((unit - 0xd800) << 10 | (low - 0xdc00)));
-                i += 2;
-                continue;
-            }
-        }
-        put_code_point(out, unit >= 0xd800 && unit < 0xe000 ? 0xfffd : unit);
+    owned_buf converted = BUF_INIT;
+    const char *at = bytes, *utf16 = find_utf16(at, len);
+    if (utf16) {
+        convert("UTF-8", utf16, at, len, &converted);
+        at = converted.data;
+        len = converted.len;
     }
-}
-
-static bool put_bytes(const uint8_t *at, size_t len, struct buf *out)
-{
-    bool is_utf8 = utf8_is_valid((const char *)at, len);
-    for (size_t i = 0; i < len; i++) {
-        if (is_utf8 && at[i])
-            buf_putc(out, (char)at[i]);
-        else if (!is_utf8)
-            put_code_point(out, at[i] >= 0x80 && at[i] < 0xa0 ? windows_1252[at[i] - 0x80] : at[i]);
+    size_t line = 1, bad_line = 0;
+    for (size_t i = len >= 3 && memcmp(at, UTF8_MARK, 3) == 0 ? 3 : 0, step; i < len; i += step) {
+        step = utf8_length(at + i, len - i);
+        if (!bad_line && (!step || !at[i]))
+            bad_line = line;
+        if (at[i])
+            buf_append(out, step ? at + i : REPLACEMENT, step ? step : 3);
+        line += at[i] == '\r' || (at[i] == '\n' && (i == 0 || at[i - 1] != '\r'));
+        step += !step;
     }
-    return is_utf8;
+    if (utf16)
+        explicit_bzero(converted.data, converted.len); /* it may hold tokens */
+    return bad_line;
 }
 
-/* Detects ASCII text that is partly in UTF-16, as when PowerShell's >> appends to another program's
- * file, or the reverse. Such text has zero bytes, but also a line end with a zero on neither
- * side. */
-static bool is_mixed(const uint8_t *at, size_t len)
+void saved_encode_like(const void *model, size_t model_len, const struct buf *text, struct buf *out)
 {
-    bool has_zero = false, has_end = false;
-    for (size_t i = 0; i < len; i++) {
-        if (at[i] >= 0x80 && at[i] < 0xfe)
-            return false;
-        has_zero |= at[i] == 0;
-        has_end |= at[i] == '\n' && (i == 0 || at[i - 1] != 0) && (i + 1 == len || at[i + 1] != 0);
-    }
-    return has_zero && has_end;
-}
-
-static void put_ascii(const uint8_t *at, size_t len, struct buf *out)
-{
-    for (size_t i = 0; i < len; i++)
-        if (at[i] > 0 && at[i] < 0x80)
-            buf_putc(out, (char)at[i]);
-}
-
-bool saved_decode(const void *bytes, size_t len, struct buf *out)
-{
-    const uint8_t *at = bytes;
-    if (is_mixed(at, len))
-        put_ascii(at, len, out);
-    else if (len >= 2 && at[0] == 0xff && at[1] == 0xfe)
-        put_utf16(at + 2, len - 2, false, out);
-    else if (len >= 2 && at[0] == 0xfe && at[1] == 0xff)
-        put_utf16(at + 2, len - 2, true, out);
-    else if (len >= 4 && at[0] && !at[1] && at[2] && !at[3])
-        put_utf16(at, len, false, out);
-    else if (len >= 4 && !at[0] && at[1] && !at[2] && at[3])
-        put_utf16(at, len, true, out);
-    else if (len >= 3 && at[0] == 0xef && at[1] == 0xbb && at[2] == 0xbf)
-        return put_bytes(at + 3, len - 3, out);
+    owned_buf marked = BUF_INIT;
+    const char *utf16 = find_utf16(model, model_len);
+    if (utf16 || (model_len >= 3 && memcmp(model, UTF8_MARK, 3) == 0))
+        buf_puts(&marked, UTF8_MARK);
+    utf8_repair(buf_str(text), text->len, SIZE_MAX, &marked);
+    if (utf16)
+        convert(utf16, "UTF-8", marked.data, marked.len, out);
     else
-        return put_bytes(at, len, out);
-    return true;
+        buf_append(out, buf_str(&marked), marked.len);
+}
+
+bool saved_is_garbled(const char *text)
+{
+    return strstr(text, REPLACEMENT) || strpbrk(text, "\1\2\3\4\5\6");
 }
 
 /* ---- whitespace ------------------------------------------------------------------------------ */
@@ -165,10 +151,10 @@ void saved_blanks(struct buf *text, size_t start)
     }
 }
 
-void saved_text(const void *bytes, size_t len, struct buf *out)
+size_t saved_text(const void *bytes, size_t len, struct buf *out)
 {
     size_t start = out->len;
-    saved_decode(bytes, len, out);
+    size_t bad_line = saved_decode(bytes, len, out);
     saved_blanks(out, start);
     size_t to = start;
     char before = '\0';
@@ -182,6 +168,7 @@ void saved_text(const void *bytes, size_t len, struct buf *out)
         out->len = to;
         out->data[to] = '\0';
     }
+    return bad_line;
 }
 
 /* ---- quotes ---------------------------------------------------------------------------------- */

@@ -1,22 +1,35 @@
 /* saved: normalises text files that users have saved, such as settings, rosters and lists of
  * tokens, before they are parsed.
  *
- * Editors add a byte-order mark, Windows writes UTF-16 and CRLF, old programs use a code page, and
- * text pasted from a web page or a chat contains unusual spaces and invisible characters. */
+ * Text is UTF-8, or UTF-16 with a byte order mark. No other encoding is guessed. Windows writes
+ * CRLF, and text pasted from a web page or a chat has unusual spaces and invisible characters. */
 #ifndef BASE_SAVED_H
 #define BASE_SAVED_H
 
 #include "proto/base/buf.h"
 
-/* Appends the text as UTF-8 with '\n' line ends, without a byte-order mark or NUL characters, and
- * applies saved_blanks(). UTF-16 is recognised by its byte-order mark, or by the zero bytes of
- * ASCII letters. Invalid UTF-8 is read as Windows-1252. Writes at most 3 bytes for each byte of
- * input. */
-void saved_text(const void *bytes, size_t len, struct buf *out);
+/* The end of the message that refuses a garbled value. */
+#define SAVED_NOT_UTF8 "is not UTF-8; save the file as UTF-8"
 
-/* Like saved_text(), but leaves line ends and whitespace unchanged. Returns false if the bytes are
- * not Unicode, so that Windows-1252 was guessed. */
-bool saved_decode(const void *bytes, size_t len, struct buf *out);
+/* Loads glibc's module for UTF-16 for the rest of the process. Call it before the process starts
+ * threads or loses access to the system's files. */
+void saved_prepare(void);
+
+/* Appends the text as UTF-8 without its byte order mark. Invalid bytes become U+FFFD, and zeros are
+ * dropped. Returns the number of the first line with either, from 1, or 0 if there is none. Writes
+ * at most 3 bytes for each byte of input. */
+size_t saved_decode(const void *bytes, size_t len, struct buf *out);
+
+/* Like saved_decode(), but also applies saved_blanks(), and ends every line with '\n'. */
+size_t saved_text(const void *bytes, size_t len, struct buf *out);
+
+/* Appends UTF-8 text in the encoding of the file `model`, with a byte order mark if it has one. */
+void saved_encode_like(const void *model, size_t model_len, const struct buf *text,
+                       struct buf *out);
+
+/* Whether a part of a decoded text was in another encoding. It then has U+FFFD, or the control
+ * characters that remain of letters such as Polish or Cyrillic ones in UTF-16 without a mark. */
+bool saved_is_garbled(const char *text);
 
 /* From offset `start` on, replaces Unicode spaces by ASCII whitespace, and removes invisible
  * characters such as zero-width spaces and direction marks. */

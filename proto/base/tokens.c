@@ -101,7 +101,9 @@ static int parse_lines(char *text, token_fn *fn, void *arg, struct err *err)
         bool is_last = text[line_len] == '\0';
         token_narrow(&token, &len);
         text[(size_t)(token - text) + len] = '\0';
-        if (len > 0 && (rc = fn(arg, token, err)))
+        if (saved_is_garbled(token))
+            rc = err_set(err, ERR_INVALID, "line %u " SAVED_NOT_UTF8, number);
+        else if (len > 0 && (rc = fn(arg, token, err)))
             (void)err_wrap(err, "line %u", number);
         text += line_len + !is_last;
     }

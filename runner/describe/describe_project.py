@@ -12,7 +12,6 @@ import re
 import stat
 from typing import Any, Callable, Dict, List, Optional, Sequence, Set, TypeVar
 
-from describe_document import document_text
 from describe_places import find_repository_top
 
 try:
@@ -191,11 +190,6 @@ class Project:
         if len(data) > limit:
             self.note("%s is larger than %d MiB, so it was not read" % (name, limit >> 20))
             return None
-        document = document_text(data)
-        if document:
-            kind, _, text = document.partition("\n")
-            self.note("%s is %s; its text was used, although pip accepts only plain text" % (name, kind))
-            return text
         return decode(data).replace("\r\n", "\n").replace("\r", "\n")
 
     def toml(self, name: str) -> Optional[Dict[str, Any]]:
@@ -239,7 +233,8 @@ class Project:
         return next((up + name for up in self.ancestors if self.exists(up + name)), None)
 
     def find(self, name: str) -> Optional[str]:
-        """Looks up a file without regard to case. Returns its actual name, or None."""
+        """Looks up a file without regard to case. Returns its actual name, or None. U+FFFD matches any character, so
+        that the stored testmesh.ini of an assignment finds its lists even if it is in a code page."""
         if self.exists(name):
             return name
         place = ""
@@ -248,7 +243,8 @@ class Project:
                 names = sorted(os.listdir(os.path.join(self.root, place))) + [".."]
             except OSError:
                 return None
-            found = next((other for other in names if other.lower() == part.lower()), None)
+            found = next((other for other in names if other.lower() == part.lower() or "\ufffd" in part and
+                          re.fullmatch(re.escape(part).replace("\ufffd", "."), other, re.I)), None)
             if found is None:
                 return None
             place = os.path.join(place, found)
@@ -279,19 +275,12 @@ def abbreviate_list(names: List[str]) -> str:
 
 
 def decode(data: bytes) -> str:
-    """Decodes a file of unknown encoding. PowerShell's `pip freeze > requirements.txt` writes UTF-16, and its `>>`
-    appends UTF-16 to text in another encoding."""
-    plain = data.replace(b"\xff\xfe", b"").replace(b"\0", b"")
-    if len(plain) < len(data) and plain.isascii():
-        return plain.decode("ascii")
-    for mark, encoding in ((b"\xef\xbb\xbf", "utf-8-sig"), (b"\xff\xfe", "utf-16"),
-                           (b"\xfe\xff", "utf-16")):
-        if data.startswith(mark):
-            return data.decode(encoding, "replace")
-    try:
-        return data.decode("utf-8")
-    except UnicodeDecodeError:
-        return data.decode("latin-1")
+    """Decodes UTF-8, or UTF-16 with a byte order mark, as PowerShell's `pip freeze > requirements.txt` writes it.
+    Zeros are dropped, because its `>>` appends UTF-16 to any text. Other shells append ASCII to its files."""
+    head, end, tail = data.rpartition(b"\r\0\n\0")
+    if data.startswith(b"\xff\xfe") and end and re.fullmatch(rb"[\t-~]+", tail):
+        return decode(head + end) + tail.decode()
+    return data.decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", "replace").replace("\0", "")
 
 
 def table(value: object, *keys: str) -> Dict[str, Any]:

@@ -27,6 +27,8 @@ from describe_tools import TEST_NAMES, Group, label_extra
 
 INCLUDE_DEPTH = 8
 INCLUDE_FILES = 40
+# How a .docx or another zip, an old .doc, RTF and PDF begin, once decoded.
+DOCUMENT_SIGNATURES = ("PK\x03\x04", "\ufffd\ufffd\x11", "{\\rtf", "%PDF-")
 
 TEST_GROUPS = TEST_NAMES + ("dev",)
 TEST_FILES = tuple(
@@ -93,12 +95,6 @@ def repair_lines(project: Project, text: str, name: str, flaws: List[str]) -> It
             project.note(note)
             flaws += [] if CONDA_LINE.match(written) else [note + "; correct the line"]
         yield line
-
-
-def document_kind(text: str) -> Optional[str]:
-    """Names the binary format of a supposed text file, or returns None if it has no known signature."""
-    return "a zip" if text.startswith("PK\x03\x04") else "a PDF" if text.startswith("%PDF-") else \
-        "an old Word document" if text.startswith("\xd0\xcf\x11\xe0") else None
 
 
 # ---------------------------------------------------------------- lists of rows
@@ -196,9 +192,8 @@ class ListBuilder:
         if text is None:
             self.refuse("%s is required but cannot be read" % name)
             return
-        kind = document_kind(text)
-        if kind:
-            self.refuse("%s is %s, not a list of packages" % (name, kind) +
+        if text.startswith(DOCUMENT_SIGNATURES):
+            self.refuse("%s is a Word, RTF, PDF or zip file, not a list of packages" % name +
                         self.project.remedy("; save it as plain text"))
             return
         self.seen.add((name, into_constraints))

@@ -148,19 +148,25 @@ class Tree:
         """Returns the decoded text of a file, with "\\n" for every line end."""
         return decode(self.read(path))
 
+    def exact_text(self, path: str) -> str:
+        """Like text(), for a file that students' work is compared with. Raises Refusal for an invalid byte, because no
+        student could pass such a test."""
+        try:
+            return decode(self.read(path), "strict")
+        except UnicodeDecodeError:
+            line = self.text(path).partition("\ufffd")[0].count("\n") + 1
+            raise Refusal("%s: line %d is not UTF-8; save the file as UTF-8" % (path, line)) from None
+
     def refuse(self, key: str, why: str) -> NoReturn:
         """Raises Refusal for an invalid value of the option `key`, and names its line in testmesh.ini."""
         line = ", line %d" % self.lines[key] if self.lines[key] else ""
         raise Refusal("%s%s: %s %s" % (self.settings_path, line, key, why))
 
 
-def decode(data: bytes) -> str:
-    """Decodes UTF-8, UTF-16 with a byte order mark, or else Windows-1252. Every line end becomes "\\n"."""
-    try:
-        text = data.decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig")
-    except UnicodeDecodeError:
-        text = data.decode("cp1252", "replace")
-    return text.replace("\r\n", "\n").replace("\r", "\n")
+def decode(data: bytes, errors: str = "replace") -> str:
+    """Decodes UTF-8, or UTF-16 with a byte order mark, and drops zeros. Every line end becomes "\\n"."""
+    text = data.decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", errors)
+    return text.replace("\0", "").replace("\r\n", "\n").replace("\r", "\n")
 
 
 class Job(NamedTuple):

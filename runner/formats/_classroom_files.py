@@ -138,7 +138,7 @@ def table(value: object) -> Table:
 
 def load_json(tree: Tree, path: str) -> Any:
     try:
-        return json.loads(tree.text(path))
+        return json.loads(tree.exact_text(path))
     except (ValueError, RecursionError) as error:
         raise Refusal("%s is not valid JSON: %s" % (path, error)) from None
 
@@ -181,7 +181,7 @@ def load_workflow(tree: Tree, path: str) -> Table:
     """Parses a workflow file, and leaves every scalar a string. Raises Refusal for invalid YAML."""
     import yaml
     try:
-        return table(yaml.load(tree.text(path), yaml.BaseLoader))
+        return table(yaml.load(tree.exact_text(path), yaml.BaseLoader))
     except (yaml.YAMLError, ValueError, RecursionError) as error:
         mark = getattr(error, "problem_mark", None)
         raise Refusal("%s is not valid YAML: %s" % (
@@ -341,7 +341,7 @@ def read_classroom50(tree: Tree, path: str, entry: Table, bundle: str, fixtures:
         if file not in tree.paths:
             raise test.refuse(key + "-file", "names %s, which is missing" % file)
         fixtures.add(file)
-        return tree.text(file)
+        return tree.exact_text(file)
 
     tests = list_fields(path, entry.get("tests"))
     details = str(table(entry.get("test_defaults") or entry.get("defaults")).get("failure-details") or "full")

@@ -66,7 +66,7 @@ class Settings:
     def read(self, path: str) -> str:
         """Returns the content of a text file, decoded with doctest_encoding if that is set."""
         if not self.encoding:
-            return self.tree.text(path)
+            return self.tree.exact_text(path)
         try:
             with open(os.path.join(self.tree.root, path), encoding=self.encoding) as file:
                 return file.read().lstrip("\ufeff")

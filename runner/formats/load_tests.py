@@ -49,7 +49,7 @@ def survey(tree: Tree) -> Found | None:
         files = find_files(tree, suite, path)
         if has_load_tests(code) or files:
             removed += files.values()
-            data = {"texts": {name: tree.text(file) for name, file in files.items()},
+            data = {"texts": {name: tree.exact_text(file) for name, file in files.items()},
                     "copies": copies if "doctests" not in tree.options else []}
             modules.append(Module(path, data=data, is_ordinary=True,
                                   visibility=_blank.find_visibility(tree.hidden, path) or Module(path).visibility))

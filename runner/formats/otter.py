@@ -143,7 +143,8 @@ def survey(tree: Tree) -> Found | None:
         files += [path for path in tree.paths if path not in files and path.endswith(".py") and
                   posixpath.dirname(path) == posixpath.join(folder, "tests") and not path.endswith("/__init__.py")]
     if files:
-        questions = {posixpath.basename(path)[:-len(".py")]: _otter_tests.read(path, tree.text(path)) for path in files}
+        questions = {posixpath.basename(path)[:-len(".py")]: _otter_tests.read(path, tree.exact_text(path))
+                     for path in files}
     elif with_tests[1:]:
         raise Refusal("both %s and %s have tests of otter-grader; send only one" % tuple(with_tests[:2]))
     else:

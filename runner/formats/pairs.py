@@ -67,7 +67,7 @@ def survey(tree: Tree) -> Found | None:
     if unpaired:
         warnings.append("no test is made of %s: a test needs NAME.in, and NAME.out or NAME.ans" %
                         _shell.abbreviate_list(unpaired))
-    return Found(TITLE, [Module(path, [Test(TEST)], data=[tree.text(path), tree.text(answers[0])])
+    return Found(TITLE, [Module(path, [Test(TEST)], data=[tree.exact_text(path), tree.exact_text(answers[0])])
                          for path, answers in pairs.items()],
                  removed=[*pairs, *(each[end] for each in files.values() for end in ANSWERS if end in each)],
                  data=read_rules(tree), warnings=warnings, is_isolated=True, is_fallback=not is_wanted)

@@ -2,6 +2,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/base/sanitized.h"
+#include "proto/base/saved.h"
 
 #include <fcntl.h>
 #include <linux/landlock.h>
@@ -98,6 +99,7 @@ static void lock(int dir_fd, uint64_t file_bytes, const struct lockin_network *n
     /* A sanitizer reserves terabytes of addresses and reads /proc at the end. */
     if (SANITIZED)
         return;
+    saved_prepare(); /* Landlock hides glibc's modules */
     limit(RLIMIT_AS, UINT64_C(512) << 20);
     landlock(dir_fd, network);
 }

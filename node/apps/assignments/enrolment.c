@@ -258,7 +258,9 @@ static int read_line(struct enrolment *self, const char *line, size_t number, st
 static int read_list(struct enrolment *self, const void *bytes, size_t len, struct err *err)
 {
     owned_buf text = BUF_INIT;
-    saved_text(bytes, len, &text);
+    size_t bad_line = saved_text(bytes, len, &text);
+    if (bad_line && !sheet_is_workbook(bytes, len))
+        return err_refuse(err, ERR_UNPROCESSABLE, "bad-roster", SHEET_NOT_UTF8, bad_line);
     for (const char *at = buf_str(&text); *at; at++)
         if (iscntrl((unsigned char)*at) && !isspace((unsigned char)*at))
             return refuse_roster(err, "the roster is no text; save it as CSV");

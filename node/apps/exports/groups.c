@@ -37,9 +37,10 @@ static int read_members(struct groups *self, struct err *err)
 int groups_read(struct groups *out, const void *bytes, size_t len, struct err *err)
 {
     *out = (struct groups){0};
-    if (sheet_read(&out->sheet, bytes, len, err))
+    struct err cause = ERR_INIT;
+    if (sheet_read(&out->sheet, bytes, len, &cause))
         return err_refuse(err, ERR_UNPROCESSABLE, "worksheet-groups",
-                          "the file of groups is not a table with column titles");
+                          "the file of groups cannot be read: %s", cause.text);
     int rc = read_members(out, err);
     if (rc)
         groups_fini(out);

@@ -1,15 +1,14 @@
 /* sheet: reads an uploaded CSV table, such as a worksheet or roster, and writes it back with some
  * cells changed and every other byte preserved. Pure.
  *
- * The encoding (UTF-8, UTF-16 or a code page) and the separator (comma, semicolon, tab or bar) are
- * detected. Excel's first line "sep=;" is understood. Headings and empty rows may precede the row
- * of column titles. */
+ * The file is in UTF-8, or in UTF-16 with a byte order mark. The separator (comma, semicolon, tab
+ * or bar) is detected, and Excel's first line "sep=;" is understood. Headings and empty rows may
+ * precede the row of column titles. */
 #ifndef NODE_APPS_EXPORTS_SHEET_H
 #define NODE_APPS_EXPORTS_SHEET_H
 
 #include "proto/base/buf.h"
 #include "proto/base/err.h"
-#include "runner/intake/archive/codepage.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -18,8 +17,11 @@
 #define SHEET_BYTES_MAX ((size_t)1 << 20) /* some 9,000 students */
 #define SHEET_NONE      SIZE_MAX          /* no column; its cells are empty */
 
+/* The format of the message that refuses a table in another encoding. */
+#define SHEET_NOT_UTF8 "line %zu of the file is not UTF-8; save it as CSV UTF-8"
+
 struct sheet_cell {
-    size_t at, end;   /* its range in the file, including quotes */
+    size_t at, end;   /* its range in the text, including quotes */
     const char *text; /* UTF-8, without quotes and surrounding whitespace */
     bool is_quoted;
 };
@@ -36,10 +38,7 @@ struct sheet_change {
 struct sheet {
     const uint8_t *bytes; /* borrowed */
     size_t len;
-    size_t width;       /* bytes of a code unit: 2 for UTF-16, else 1 */
-    bool is_big_endian; /* only for UTF-16 */
-    bool is_utf8;       /* else the bytes are of a code page, unless width is 2 */
-    enum codepage page;
+    struct buf text; /* the decoded bytes, which have no zeros */
     char separator;
     struct sheet_cell *cells;
     size_t cell_count;
@@ -54,8 +53,12 @@ struct sheet {
     size_t change_capacity;
 };
 
+/* Whether the bytes begin like a spreadsheet program's own file, or like another zip. */
+bool sheet_is_workbook(const void *bytes, size_t len);
+
 /* Parses `bytes`, which `out` borrows. Errors: ERR_UNPROCESSABLE "worksheet-table" if they are no
- * table, ERR_TOO_LARGE "field-too-large". On failure there is nothing to free. */
+ * table or in another encoding, ERR_TOO_LARGE "field-too-large". On failure there is nothing to
+ * free. */
 int sheet_read(struct sheet *out, const void *bytes, size_t len, struct err *err) ERR_CHECKED;
 void sheet_fini(struct sheet *self);
 #define owned_sheet __attribute__((cleanup(sheet_fini))) struct sheet
@@ -70,8 +73,7 @@ size_t sheet_find_title(const struct sheet *self, const char *title);
 /* Records a copy of a cell's new text for sheet_write(). Call it at most once for each cell. */
 void sheet_set(struct sheet *self, size_t row, size_t column, const char *text);
 
-/* Appends the table with the changes. A code page cannot represent every character, so there
- * non-ASCII characters become HTML references ("&#233;"). */
+/* Appends the table with the changes, in the file's encoding. */
 void sheet_write(struct sheet *self, struct buf *to);
 
 /* Likewise, but with only the rows that `has_row` marks, the columns up to `last`, and the column

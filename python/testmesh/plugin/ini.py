@@ -1,12 +1,11 @@
 """Parses the sections [testmesh] and [env] of a project's testmesh.ini, for declared.py. No I/O.
 
-It must read the file as the node does (proto/base/ini.c and saved.c), which tolerates other encodings, curly quotes and
+It must read the file as the node does (proto/base/ini.c and saved.c), which tolerates UTF-16, curly quotes and
 invisible characters. A test compares the two parsers.
 """
 
 from __future__ import annotations
 
-import codecs
 import re
 
 CURLY = "«»‘’‚“”„"
@@ -18,18 +17,8 @@ REPLACEMENTS = {"[\0\xad\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff
 
 
 def decode(data: bytes) -> str:
-    """The text of a file in UTF-8, UTF-16 or Windows-1252, with plain spaces and line ends."""
-    if not re.search(rb"[\x80-\xfd]", data) and b"\0" in data and re.search(rb"(?<!\0)\n(?!\0)", data):
-        text = data.decode("ascii", "ignore")  # PowerShell has appended UTF-16 to other text
-    elif re.match(rb"\xff\xfe|([^\0]\0){2}", data):
-        text = data.decode("utf-16-le", "replace")
-    elif re.match(rb"\xfe\xff|(\0[^\0]){2}", data):
-        text = data.decode("utf-16-be", "replace")
-    else:
-        try:
-            text = data.decode()
-        except UnicodeDecodeError:
-            text = data.removeprefix(codecs.BOM_UTF8).decode("cp1252", "replace")
+    """The text of a file in UTF-8, or in UTF-16 with a byte order mark, with plain spaces and line ends."""
+    text = data.decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8", "replace")
     for pattern, plain in REPLACEMENTS.items():
         text = re.sub(pattern, plain, text)
     return text

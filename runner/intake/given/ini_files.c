@@ -24,6 +24,8 @@ struct writer {
 /* Returns the note on a row, owned, or NULL. It never has the value, which may be a secret. */
 static char *explain_row(const struct ini_row *row)
 {
+    if (ini_is_garbled(row))
+        return mem_strdup(INI_GARBLED);
     if (row->is_repeated && setting_has_source(row->setting, FROM_PROJECT))
         return mem_printf("%s " INI_REPEATED, setting_key(row->setting));
     if (row->setting != SETTING_ENV && setting_type(row->setting) != TYPE_PACKAGES)

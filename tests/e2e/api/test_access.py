@@ -375,6 +375,7 @@ def test_accounts_are_listed_and_deleted(guarded: Guarded) -> None:
     (["--scope", "read", "--name", "x\nanother-token-0123456789"], b"", 0o600, "--name must be"),
     (["--scope", "read"], b"", 0o644, "chmod 600"),
     (["--scope", "read"], STAFF.encode("utf-16"), 0o600, "not UTF-8"),
+    (["--scope", "read"], f"{STAFF} name=José".encode("cp1252"), 0o600, "line 1 is not UTF-8"),
     (["--scope", "read"], STAFF.encode() + b" scope=raed", 0o600, "line 1: unknown scope"),
 ])
 def test_token_new_leaves_the_file_alone_when_it_refuses(tmp_path: Any, words: list[str], content: bytes, mode: int,
@@ -386,10 +387,10 @@ def test_token_new_leaves_the_file_alone_when_it_refuses(tmp_path: Any, words: l
     assert (done.returncode, done.stdout, path.read_bytes()) == (4, "", content) and message in done.stderr
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "cp1252"])
-def test_token_new_adds_to_a_file_as_windows_saves_it(tmp_path: Any, encoding: str) -> None:
+@pytest.mark.parametrize("encoding, name", [("utf-8-sig", "José"), ("cp1252", "Jose")])
+def test_token_new_adds_to_a_file_as_windows_saves_it(tmp_path: Any, encoding: str, name: str) -> None:
     path = tmp_path / "tokens"
-    path.write_bytes(f"# staff\r\n{STAFF} Scope = Metrics name=José".encode(encoding))
+    path.write_bytes(f"# José\r\n{STAFF} Scope = Metrics name={name}".encode(encoding))
     path.chmod(0o600)
     token = client(None, "token", "new", "--token-file", str(path), "--scope", "read").stdout.strip()
     with Node(tmp_path, "--token-file", str(path)) as node:

@@ -233,7 +233,7 @@ def test_a_download_says_what_it_replaces_and_a_file_name_gives_no_identity(scho
     assert "now counts instead of attempt 1" in str(notes) and course.wait_marked() == {"Ana Silva": 20}
 
 
-def test_links_and_guessed_encodings_are_named_to_the_reader(school: Node) -> None:
+def test_links_and_other_encodings_are_named_to_the_reader(school: Node) -> None:
     course = Course.create(school, STAFF, TESTS, "Ana\n")
     code, link, data = tarfile.TarInfo("calc.py"), tarfile.TarInfo("main.py"), io.BytesIO()
     code.size, link.type, link.linkname = 5, tarfile.SYMTYPE, "calc.py"
@@ -245,9 +245,9 @@ def test_links_and_guessed_encodings_are_named_to_the_reader(school: Node) -> No
     listed = course.get(f"/evaluation/{id}/code/Ana", "Ana")
     conforms("Files", listed)
     assert [file.get("link") for file in listed["files"]] == [None, None, "calc.py"]
-    guessed, plain, linked = (course.get(f"/evaluation/{id}/code/Ana/{file['path']}") for file in listed["files"])
+    other, plain, linked = (course.get(f"/evaluation/{id}/code/Ana/{file['path']}") for file in listed["files"])
     conforms("File", linked)
-    assert guessed["text"] == "# Olá" and "Windows-1252" in guessed["note"] and plain["note"] is None
+    assert other["text"] == "# Ol\ufffd" and "not UTF-8" in other["note"] and plain["note"] is None
     assert (linked["text"], linked["note"]) == (None, "This is a symbolic link to calc.py.")
 
 

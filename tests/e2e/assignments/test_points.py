@@ -185,8 +185,8 @@ def read_points(node: Node, id: str) -> dict[str, list[Any]]:
 
 
 @pytest.mark.parametrize("encoding, separator, point, title", [
-    ("utf-8", ",", ".", ""), ("utf-8-sig", ",", ",", ""), ("cp1252", ";", ",", "Week 1\r\n\r\n"),
-    ("utf-16", "\t", ",", ""), ("cp1252", ";", ",", "sep=;\r\n")])
+    ("utf-8", ",", ".", ""), ("utf-8-sig", ",", ",", ""), ("utf-8", ";", ",", "Week 1\r\n\r\n"),
+    ("utf-16", "\t", ",", ""), ("utf-16", ";", ",", "sep=;\r\n")])
 def test_the_table_as_spreadsheets_save_it(school: Node, id: str, encoding: str, separator: str, point: str,
                                            title: str) -> None:
     give(school, id, "=Rui", {"style": "-1 for names,\n=twice"}, style=3, relatório=1)

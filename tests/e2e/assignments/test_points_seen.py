@@ -145,7 +145,7 @@ def test_a_spreadsheet_edits_nothing_by_saving(marking: Marking) -> None:
     assert marking.send(table)["applied"] == []
     for student in table:
         marking.give(student, 1, "Newer.")
-    for separator, encoding, line_end in (";", "cp1252", "\r\n"), ("\t", "utf-16", "\n"), (",", "utf-8-sig", "\r"):
+    for separator, encoding, line_end in (";", "utf-8", "\r\n"), ("\t", "utf-16", "\n"), (",", "utf-8-sig", "\r"):
         saved = {name: {"SEEN": row["seen"], "style comment": row["style comment"].replace("\n", line_end) + " ",
                         "Style": f"{float(row['style']):.2f}".replace(".", ","), "student": name}
                  for name, row in reversed(table.items())}

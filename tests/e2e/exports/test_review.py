@@ -22,6 +22,7 @@ RUI = "Rui Costa"
 COMMENT = "Right idea <3\nbut + is not *"
 ODD = {"Eva/assignment3 (1).py": "# Olá\r\nx = 1\r\n".encode("cp1252"), "Eva/wide.txt": "Łukasz\n".encode("utf-16"),
        "Eva/notes/é.txt": b"a" + "é".encode() * (1 << 19), "Eva/plot.png": b"\x89PNG\0\0",
+       "Eva/mixed.txt": b"six\n" + "toolz\n".encode("utf-16-le"),
        "Ivo/calc.py": b"import os\n\ndef add(a, b)\n    return a + b\n"}
 
 
@@ -77,7 +78,8 @@ def test_a_students_own_files(node: Node, odd: str) -> None:
     check(described(), {"$ref": "#/Files"}, listed)
     assert {f"Eva/{file['path']}": file["bytes"] for file in listed["files"]} == {
         path: len(data) for path, data in ODD.items() if path.startswith("Eva/")}
-    assert read("assignment3 (1).py") == ("# Olá\r\nx = 1\r\n", False)
+    assert read("assignment3 (1).py") == ("# Ol\ufffd\r\nx = 1\r\n", False)
+    assert read("mixed.txt") == ("six\ntoolz\n", False)
     assert read("wide.txt") == ("Łukasz\n", False)
     assert read("notes/é.txt") == ("a" + "é" * ((1 << 19) - 1), True)
     assert read("plot.png") == (None, False)

@@ -39,13 +39,14 @@ def cells(text: str, separator: str) -> list[list[str]]:
 
 
 @pytest.mark.parametrize("language, separator, encoding", [
-    ("en", ",", "utf-8"), ("en", ",", "utf-8-sig"), ("pt", ";", "cp1252"), ("de", ";", "utf-16"),
+    ("en", ",", "utf-8"), ("en", ",", "utf-8-sig"), ("pt", ";", "utf-8"), ("de", ";", "utf-16"),
     ("de", "\t", "utf-16-be"), ("pt", ",", "utf-8")])
 def test_moodles_worksheet(node: Node, id: str, language: str, separator: str, encoding: str) -> None:
     before = worksheets.moodle(NAMES, language, separator)
-    answer = post(node, id, before.encode(encoding))
-    assert answer.status == 200, answer
-    rows, old = (cells(text, separator) for text in (answer.body.decode(encoding), before))
+    bom = "\ufeff" * (encoding == "utf-16-be")
+    answer = post(node, id, (bom + before).encode(encoding))
+    assert answer.status == 200 and answer.body.startswith(bom.encode(encoding)), answer
+    rows, old = (cells(text, separator) for text in (answer.body.decode(encoding).removeprefix(bom), before))
     point = "." if language == "en" else ","
     for row, was in zip(rows, old, strict=True):
         mark = calculators.MARKS.get(was[1])

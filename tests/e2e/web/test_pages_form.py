@@ -149,7 +149,7 @@ def test_the_whole_job_without_the_client(chromium: Browser, node: Node, tmp_pat
                      "class/Ana Silva/.git/HEAD": "x", "late/Eva Dias/calc.py": calculators.LOOKS_UP,
                      "test_calc.py": calculators.TESTS})
     sheet = worksheets.moodle(["Ana Silva", "Inês Reis", "Eva Dias", "Max Lopes"], "pt", ";")
-    (tmp_path / "grades.csv").write_bytes(sheet.encode("cp1252"))
+    (tmp_path / "grades.csv").write_bytes(sheet.encode("utf-16"))
     page = chromium.open(f"http://{node.address}/")
     choose(page, "A zip of your projects", tmp_path / "class")
     page.get_by_text("Grade a class", exact=True).click()
@@ -175,7 +175,7 @@ def test_the_whole_job_without_the_client(chromium: Browser, node: Node, tmp_pat
     press(page, "Fill in")
     page.get_by_text("No submission (1): Max Lopes").wait_for()
     check_accessible(page)
-    rows = [row.split(";") for row in download(page, "Download the filled worksheet").decode("cp1252").splitlines()]
+    rows = [row.split(";") for row in download(page, "Download the filled worksheet").decode("utf-16").splitlines()]
     assert [(row[1].strip('"'), row[4]) for row in rows[1:3]] == [("Ana Silva", "20,00"), ("Inês Reis", "13,33")]
     press(page, "Close")
     id = page.url.rpartition("/")[2]

@@ -52,8 +52,7 @@ static void check_change(const uint8_t *data, size_t size, struct sheet *sheet)
     (void)data;
     sheet_set(sheet, row, column, "12.5");
     sheet_write(sheet, &out);
-    if (sheet_read(&again, out.data, out.len, &err) || again.separator != sheet->separator ||
-        again.width != sheet->width || again.is_utf8 != sheet->is_utf8 || again.page != sheet->page)
+    if (sheet_read(&again, out.data, out.len, &err) || again.separator != sheet->separator)
         return; /* a few bytes that are no table may look like another one now */
     assert(again.row_count == sheet->row_count);
     for (size_t r = 0; r < sheet->row_count; r++)

@@ -1,10 +1,8 @@
 """Which lists of packages describe.py reads, under the names and in the forms that people keep them."""
-import io
 import os
 import pathlib
 import shutil
 import sys
-import zipfile
 from typing import Callable, Dict, List, Union
 
 import pytest
@@ -50,7 +48,8 @@ def test_files_under_the_names_that_people_give_them(project: Describe, name: st
 @pytest.mark.parametrize("data", [
     "six\u00a0\ntabulate", "six\n\u00a0\ntabulate", "\u200bsix\ntabulate", "\ufeffsix\r\n\ufefftabulate\r\n",
     b"six\r\n" + "tabulate\r\n".encode("utf-16-le"), "six\ntabulate\n".encode("utf-16-le"),
-    "six\r\n".encode("utf-16") + b"tabulate"])
+    "six\r\n".encode("utf-16") + b"tabulate", "six # błąd\ntabulate".encode("cp1250"),
+    "six # błąd\r\n".encode() + "tabulate\r\n".encode("utf-16-le"), "\ufeffsix\ntabulate".encode("utf-16-be")])
 def test_characters_that_nobody_sees(project: Describe, data: Union[str, bytes]) -> None:
     assert lines(full(project({"requirements.txt": data}))) == ["six", "tabulate"]
 
@@ -98,32 +97,13 @@ def test_what_conda_list_exports(project: Describe) -> None:
         "requirements.txt line 4: pip would refuse lines of this form; this one is read as six==1.17.0.*"]
 
 
-RTF = (r"{\rtf1\ansi\deff0{\fonttbl{\f0 Calibri;}}{\*\generator x;}\viewkind4\pard\f0\fs22 six==1.17.0\par" "\r\n"
-       r"tabulate\'3d=0.9\par" "\r\n}\r\n \0")
-
-
-def word_document() -> bytes:
-    out = io.BytesIO()
-    with zipfile.ZipFile(out, "w", zipfile.ZIP_DEFLATED) as archive:
-        archive.writestr("[Content_Types].xml", "<Types/>")
-        archive.writestr("word/document.xml",
-                         '<w:document><w:p w:x="1"><w:r><w:t>six==</w:t></w:r><w:r><w:t>1.17.0</w:t></w:r>'
-                         "</w:p><w:p><w:t>tabulate&gt;0.8</w:t></w:p></w:document>")
-    return out.getvalue()
-
-
-@pytest.mark.parametrize("data, kind, second", [
-    (RTF, "an RTF document", "tabulate==0.9"), (word_document(), "a Word document", "tabulate>0.8")])
-def test_a_document_has_a_text(project: Describe, data: Union[str, bytes], kind: str, second: str) -> None:
+@pytest.mark.parametrize("data", [rb"{\rtf1\ansi six\par}", b"PK\x03\x04\x00\xff", b"%PDF-1.7\nsix\n",
+                                  b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1\0\0\nsix\n"])
+def test_a_document_is_no_list(project: Describe, data: bytes) -> None:
     got = project({"requirements.txt": data})
-    assert lines(full(got)) == ["six==1.17.0", second]
-    assert got["notes"] == ["requirements.txt is %s; its text was used, although pip accepts only plain text" % kind]
-
-
-def test_what_has_no_text_is_named(project: Describe) -> None:
-    got = project({"requirements.txt": b"PK\x03\x04\x00\xff"})
     assert lines(full(got)) == []
-    assert got["notes"] == ["requirements.txt is a zip, not a list of packages; save it as plain text"]
+    assert got["notes"] == [
+        "requirements.txt is a Word, RTF, PDF or zip file, not a list of packages; save it as plain text"]
 
 
 @pytest.mark.parametrize("asked, taken", [

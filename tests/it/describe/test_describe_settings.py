@@ -43,6 +43,18 @@ def test_encodings(settings: Settings, encoding: str) -> None:
     assert got["requirements"]["text"].strip() == "six==1.17.0"
 
 
+def test_a_value_in_a_code_page_is_named(settings: Settings) -> None:
+    got = settings("# José\n[env]\nA = 1 # José\nB = José\n", "cp1252")
+    assert got["notes"] == ["testmesh.ini line 4: the setting is not UTF-8; save the file as UTF-8"]
+
+
+def test_stored_settings_in_a_code_page_find_their_list(tmp_path: Path) -> None:
+    (tmp_path / "testmesh.ini").write_text("requirements = exercício.txt\n", "cp1252")
+    (tmp_path / "exercício.txt").write_text(NEEDS)
+    got = describing.describe(str(tmp_path), ["3.12.4"], is_given=True)
+    assert (got["requirements"]["text"].strip(), got["notes"]) == ("six==1.17.0", [])
+
+
 def test_old_line_ends(settings: Settings) -> None:
     got = settings("[testmesh]\rpython = 3.12\r", **{
         "pyproject.toml": '[project]\rname = "a"\rdependencies = ["six"]\r'})

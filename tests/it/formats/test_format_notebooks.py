@@ -66,8 +66,12 @@ SAMPLE = notebook(code("a = 'é'\nb = 2"))
 OLD = {"nbformat": 3, "worksheets": [{"cells": [{"cell_type": "code", "input": "a = 'é'\r\nb = 2"}]}]}
 
 
-@pytest.mark.parametrize("data", [SAMPLE.encode("utf-8-sig"), SAMPLE.encode("utf-16"), SAMPLE.encode("cp1252"),
+@pytest.mark.parametrize("data", [SAMPLE.encode("utf-8-sig"), SAMPLE.encode("utf-16"),
                                   SAMPLE.replace("\n", "\r\n").encode(), json.dumps(OLD).encode()],
-                         ids=["bom", "utf-16", "cp1252", "crlf", "version 3"])
+                         ids=["bom", "utf-16", "crlf", "version 3"])
 def test_other_encodings_and_versions(data: bytes) -> None:
     assert formats.load("_notebook").parse(data, "a.ipynb").code == ["a = 'é'\nb = 2"]
+
+
+def test_invalid_bytes_are_replaced() -> None:
+    assert formats.load("_notebook").parse(SAMPLE.encode("cp1252"), "a.ipynb").code == ["a = '\ufffd'\nb = 2"]

@@ -87,8 +87,8 @@ def test_variables_are_read_as_the_node_reads_them(tmp_path: Path) -> None:
         lines = [dice.choice(starts) + "".join(dice.choices(pieces, k=dice.randrange(6))) for _ in range(8)]
         text = dice.choice(("\n", "\r\n", "\r")).join(["[env]", *lines])
         folder = write(tmp_path / "project" / str(number), {"test_a.py": ""})
-        (folder / "testmesh.ini").write_bytes(
-            text.encode(dice.choice(("utf-8", "utf-8-sig", "utf-16", "utf-16-be", "cp1252"))))
+        (folder / "testmesh.ini").write_bytes(dice.choice(
+            (text.encode(), *(("\ufeff" + text).encode(each) for each in ("utf-8", "utf-16-le", "utf-16-be")))))
     parsed = json.loads(parse_settings(str(tmp_path / "project"), tmp_path, False).read_text())
     assert len(parsed) == 200
     for file in parsed:

@@ -97,7 +97,6 @@ static void rosters_of_every_form(void **unused)
 {
     (void)unused;
     expect_roster("\xef\xbb\xbfName\r\nSilva, Ana\r\n\r\n\"Rui\"\r\n", "Silva, Ana||;Rui||;");
-    expect_roster("In\xeas\n", "Inês||;");
     expect_roster("Ana Silva <a@x.org>\nr@x.org;Rui\ne@x.org\n",
                   "Ana Silva|a@x.org|;Rui|r@x.org|;e@x.org|e@x.org|;");
     expect_roster("Ana Silva,a@x.org\nRui,r@x.org\n", "Ana Silva|a@x.org|;Rui|r@x.org|;");

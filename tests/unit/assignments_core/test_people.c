@@ -52,13 +52,14 @@ static void columns_are_found_or_the_table_is_refused(void **unused)
 static void expect_in_each_encoding(const struct buf *text, const char *wanted)
 {
     static const char *const encodings[] = {"UTF-8", "UTF-16", "UTF-16BE", "WINDOWS-1252"};
+    /* iconv writes no byte order mark for the third. */
     for (size_t e = 0; e < countof(encodings); e++) {
         char bytes[1000], *from = text->data, *to = bytes;
         size_t left = text->len, room = sizeof bytes;
         iconv_t converter = iconv_open(encodings[e], "UTF-8");
         assert_int_equal(iconv(converter, &from, &left, &to, &room), 0);
         iconv_close(converter);
-        expect_bytes(bytes, sizeof bytes - room, wanted);
+        expect_bytes(bytes, sizeof bytes - room, e < 2 ? wanted : "save it as CSV UTF-8");
     }
     owned_mem char *marked = mem_printf("\xef\xbb\xbf%s", buf_str(text));
     expect_bytes(marked, strlen(marked), wanted);

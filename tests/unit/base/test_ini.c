@@ -97,20 +97,15 @@ static void test_how_people_save_it(void **unused)
     (void)unused;
     SAVED("", "");
     SAVED("\xef\xbb\xbfjo\xc3\xa3o\r\nb\rc\n", "jo\xc3\xa3o\nb\nc\n");
-    SAVED("jo\xe3o \x80\r\n", "jo\xc3\xa3o \xe2\x82\xac\n");
+    SAVED("jo\xe3o \x80\r\n", "jo\ufffdo \ufffd\n");
     SAVED("\xff\xfej\0\xe3\0\r\0\n\0=\xd8\x00\xde", "j\xc3\xa3\n\xf0\x9f\x98\x80");
     SAVED("\xfe\xff\0j\0\xe3\0\n", "j\xc3\xa3\n");
     SAVED("a\0=\0 \0001\0", "a= 1");
     SAVED("\0a\0=\0 \0001", "a= 1");
-    SAVED("\xff\xfe\x00\xd8x", "\xef\xbf\xbd");
+    SAVED("\xff\xfe\x00\xd8x\0y", "\ufffdx\ufffd");
     SAVED("a\xc2\xa0=\xe3\x80\x80\xe2\x80\x8b\xe2\x80\xaa/x\xc2\xad\xef\xbb\xbf", "a = /x");
     /* One program wrote the first line, another one the second. */
-    SAVED("a = 1\r\n\xff\xfe"
-          "b\0=\0001\0\r\0\n\0",
-          "a = 1\nb=1\n");
-    SAVED("\xff\xfe"
-          "b\0=\0001\0\r\0\n\0a = 1\r\n",
-          "b=1\na = 1\n");
+    SAVED("a = 1\r\nb\0=\0001\0\r\0\n\0", "a = 1\nb=1\n");
     SAVED("b\0=\0001\0\n\0a = 1\n", "b=1\na = 1\n");
     SAVED("\xff\xfe`O}Y\n\0", "\xe4\xbd\xa0\xe5\xa5\xbd\n"); /* two letters, all bytes ASCII */
 }

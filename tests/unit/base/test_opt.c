@@ -193,6 +193,8 @@ static void a_file_as_people_write_it(void **unused)
     assert_int_equal(got.python.count, 0);
     refused(given_words(no_words, NULL, "[node]\nslots = 1"),
             "t.conf:1: this file has no sections, only lines of the form key = value");
+    refused(given_words(no_words, NULL, "slots = 1 # Jos\ufffd\nname = Jos\ufffd"),
+            "t.conf:2: the value is not UTF-8; save the file as UTF-8");
 }
 
 static void a_refusal_names_the_place_the_value_and_the_bounds(void **unused)

@@ -72,6 +72,8 @@ static void a_file_as_programs_save_it(void **unused)
     READS("", "");
     READS("\xef\xbb\xbfone\r\ntwo", "one|two|");
     READS("\xff\xfeo\0n\0e\0\r\0\n\0t\0", "one|t|");
+    READS("# Jos\xe9\none # Jos\xe9\n", "one|");
+    READS("one\ntwo name=Jos\xe9", "line 2 is not UTF-8; save the file as UTF-8");
     READS("one\n  \n# c\nbad\nx", "line 4: is none");
     READS("TOKEN=\n\"\"\nToken:\n", "TOKEN=|Token:|");
 }

@@ -25,7 +25,7 @@ static const struct {
      "s_1=Rui, Ana/-/Rui, Ana;"},
     {HEAD "  - :name: 'Eva O''Neill: #1'\n", "s_1=Eva O'Neill: #1/-/-;"},
     {HEAD "  - :name: \"Zo\\xE9 \\\"Z\\\" Mu\\u0308ller\\e\\0\"\n", "s_1=Zoé \"Z\" Müller/-/-;"},
-    {HEAD "  - :name: In\352s\n      Reis # folded\n    :sid: 1", "s_1=Inês Reis/1/-;"},
+    {HEAD "  - :name: In\352s\n      Reis # folded\n    :sid: 1", "s_1=In\ufffds Reis/1/-;"},
     {"\xef\xbb\xbfs_1:\r\n  submitters:\r\n\r\n    - name: Ana\r\n      sid: 1\r\n",
      "s_1=Ana/1/-;"},
     /* Earlier submissions and the output of tests name nobody. */
