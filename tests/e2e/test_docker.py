@@ -175,6 +175,11 @@ def test_the_image_compiles_extensions_and_stress_tests(stack):
     assert stack.stress(wrong.WRONG[0].request("cpp", rounds=10))["status"] == "done"
 
 
+def test_the_image_reads_utf16(stack):
+    projects = stack.wait_done(stack.submit(zips.of_files(zips.UTF16_PROJECT)))["projects"]
+    assert [project["nota"] for project in projects.values()] == [20], projects
+
+
 def test_suites_with_the_same_ports_run_side_by_side(stack):
     files = {}
     for name in ("one", "two", "three", "four"):

@@ -10,6 +10,9 @@ import zlib
 EXAMPLES = os.path.join(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))),
                         "examples")
 SKIPPED = {"__pycache__", ".pytest_cache", ".git"}
+# A project that passes only if the program finds glibc's module for UTF-16 on its system.
+UTF16_PROJECT = {"utf-16/testmesh.ini": "[env]\r\nWORD = błąd\r\n".encode("utf-16"),
+                 "utf-16/test_word.py": "import os\ndef test_word(): assert os.environ['WORD'] == 'błąd'\n".encode()}
 
 
 def of_files(files, method=zipfile.ZIP_DEFLATED):

@@ -11,7 +11,9 @@ import tarfile
 import zipfile
 
 import container
+import formats
 import pytest
+import zips
 from node import PROGRAM, ROOT, SANITIZED, UID_BASE, environment
 
 DIST = pathlib.Path(ROOT, "build/dist")
@@ -63,6 +65,12 @@ def test_the_installed_deb_grades_the_examples(built: dict[str, pathlib.Path],
         for name, row in expected.items():
             assert re.search(rf"^{name} .* {row['mark']:.2f} ", said, re.M), said
 
+        folder = tmp_path_factory.mktemp("text")
+        formats.write(folder, zips.UTF16_PROJECT)
+        debian.put(folder / "utf-16", "/srv/utf-16")
+        said = debian.run("testmesh run --node 127.0.0.1:5001 /srv/utf-16", user="nobody")
+        assert re.search(r"^utf-16 .* 20\.00 ", said, re.M), said
+
         debian.run("kill $(cat /tmp/pid); timeout 90 tail --pid $(cat /tmp/pid) -f /dev/null")
         debian.run("apt-get purge -y testmesh")
         assert debian.run("ls -d /etc/testmesh /var/lib/testmesh /usr/bin/testmesh 2>/dev/null || true") == ""
@@ -95,7 +103,8 @@ def test_a_library_without_a_license_stops_the_build(tmp_path: pathlib.Path) -> 
 
 
 def test_the_wheel_grades_a_project_in_a_tar_archive(built: dict[str, pathlib.Path], tmp_path: pathlib.Path) -> None:
-    """Its libarchive is linked differently. pip prefers this wheel to the pure one."""
+    """Its libarchive is linked differently, and it bundles no converter for UTF-16. pip prefers this wheel to the pure
+    one."""
     run(sys.executable, "-m", "venv", tmp_path / "venv")
     run(tmp_path / "venv/bin/pip", "install", "--quiet", "uv")
     run(tmp_path / "venv/bin/pip", "install", "--quiet", "--no-index", "--find-links", DIST, "testmesh")
@@ -105,6 +114,10 @@ def test_the_wheel_grades_a_project_in_a_tar_archive(built: dict[str, pathlib.Pa
     said = run(tmp_path / "venv/bin/python", "-m", "testmesh", "dev", "--once", "--run", tmp_path / "class", "--",
                "--uid-base", UID_BASE)
     assert re.search(r" 13 .* 20\.00 ", said), said
+    formats.write(tmp_path, zips.UTF16_PROJECT)
+    said = run(tmp_path / "venv/bin/python", "-m", "testmesh", "dev", "--once", "--run", tmp_path / "utf-16", "--",
+               "--uid-base", UID_BASE)
+    assert re.search(r"^utf-16 .* 20\.00 ", said, re.M), said
 
 
 def test_apparmor_accepts_the_profile(tmp_path: pathlib.Path) -> None:

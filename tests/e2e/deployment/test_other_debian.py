@@ -13,6 +13,7 @@ import extensions
 import formats
 import gitserver
 import pytest
+import zips
 from booted import Boot
 from node import ROOT, SANITIZED
 from packages import Index
@@ -177,9 +178,9 @@ def boot_and_use(machine: Machine, server: gitserver.GitServer, mirror: Index) -
     reader.prefix, reader.env = machine.as_user, machine.env
     reader.follow("Use the mesh")
 
-    formats.write(Path(machine.root, "srv"), {**extensions.BOTH, **OLDER_PYTHONS})
+    formats.write(Path(machine.root, "srv"), {**extensions.BOTH, **OLDER_PYTHONS, **zips.UTF16_PROJECT})
     table = machine.run(printed + "testmesh run --layout class /srv")
-    assert len(re.findall(r"^\S+ +1 +0 +0 +0 +20\.00 ", table, re.M)) == 4, table
+    assert len(re.findall(r"^\S+ +1 +0 +0 +0 +20\.00 ", table, re.M)) == 5, table
     machine.run("./boot.sh stop")
 
 
