@@ -500,6 +500,10 @@ struct prepared *prepare_start(struct prepare_host *host, const struct prepare_s
     work->describe_slot = -1;
     work->on_activity = spec->on_activity;
     work->submitter = spec->req ? spec->req->who : 0;
+    work->installs_as = (struct turns_user){.id = work->submitter};
+    if (spec->req && spec->req->hand_in.student != 0)
+        work->installs_as = (struct turns_user){.id = spec->req->hand_in.assignment,
+                                                .student = spec->req->hand_in.student};
     work->group = spec->group;
     keep_request(work, spec);
     work->is_search = spec->search != NULL;

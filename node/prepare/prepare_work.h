@@ -96,6 +96,7 @@ struct prepare_work {
     struct doc_search search;
     uint64_t group;
     uint64_t submitter; /* `doc_req.who` */
+    struct turns_user installs_as;
     const char *owner; /* as in struct prepare_spec; in `arena` */
     char *project;
     char *bundle_path;

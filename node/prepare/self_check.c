@@ -301,7 +301,7 @@ static void on_wake(evutil_socket_t fd, short what, void *arg)
         operation_acquire(&self->operation, self->host->config.envs,
                           &(struct env_request){.python = self->python,
                                                 .name = "self-check",
-                                                .submitter = SUBMITTER});
+                                                .user = {.id = SUBMITTER}});
         break;
     case HEALTH_PAUSE:
         end_step(self, HEALTH_GOOD, "");

@@ -190,7 +190,7 @@ struct env_request stage_request_tools(const struct prepare_work *work, const ch
     return (struct env_request){.requirements = requirements,
                                 .python = work->python,
                                 .name = work->project,
-                                .submitter = work->submitter,
+                                .user = work->installs_as,
                                 .needs_all = true};
 }
 

@@ -252,7 +252,7 @@ static enum stage_result acquire(struct prepare_work *work, struct env_request r
     request.mirror = list->mirror;
     request.python = work->python;
     request.name = work->project;
-    request.submitter = work->submitter;
+    request.user = work->installs_as;
     request.needs_all |= needs_all(work);
     request.declared = list->declared;
     request.as_of = packages->as_of;

@@ -1,5 +1,5 @@
 # The rules, without I/O: what may be installed, what a project says, whose fault a failure is.
-testmesh_room(env_core SOURCES pytest_bound.c requirements.c list_policy.c indexes.c describe.c settings.c blame.c omitted.c given_set.c given_pins.c graph.c transcript.c USES base)
+testmesh_room(env_core SOURCES pytest_bound.c requirements.c list_policy.c indexes.c describe.c settings.c blame.c omitted.c given_set.c given_pins.c graph.c transcript.c turns.c USES base)
 
 # describe.zip: the modules that read a project, the formats of course tests, and the libraries that they use, so that
 # any Python can run it. One of the version that builds it finds all of it compiled.

@@ -3,7 +3,6 @@
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
-#include "proto/base/places.h"
 #include "runner/env/blame.h"
 #include "runner/env/build_tools.h"
 #include "runner/env/env_inner.h"
@@ -152,31 +151,31 @@ static bool waits_in(const struct env_ticket *ticket, enum entry_state state)
     return ticket->entry != NULL && env_entry_home(ticket->entry)->state == state;
 }
 
-static bool has_installer(const struct env_store *self, uint64_t submitter)
-{
-    for (const struct env_ticket *at = self->tickets; at != NULL; at = at->next) {
-        if (at->submitter == submitter && waits_in(at, ENTRY_BUILDING))
-            return true;
-    }
-    return false;
-}
-
-/* Returns the entry to build now, or NULL. The installers are shared as places.h says. */
+/* Returns the entry to build now, or NULL. */
 static struct entry *choose_queued(const struct env_store *self)
 {
+    size_t count = self->entry_count;
+    for (const struct env_ticket *at = self->tickets; at != NULL; at = at->next)
+        count++;
+    owned_mem struct turns_request *requests = mem_new_array(count + 1, sizeof *requests);
+    owned_mem struct entry **entries = mem_new_array(count + 1, sizeof *entries);
+    count = 0;
     for (const struct env_ticket *at = self->tickets; at != NULL; at = at->next) {
-        if (waits_in(at, ENTRY_QUEUED) &&
-            places_turn(self->config.builds_max, self->building, at->submitter,
-                        has_installer(self, at->submitter)) == PLACES_FIRST)
-            return env_entry_home(at->entry);
+        if (!waits_in(at, ENTRY_QUEUED) && !waits_in(at, ENTRY_BUILDING))
+            continue;
+        struct entry *entry = entries[count] = env_entry_home(at->entry);
+        requests[count++] = (struct turns_request){.user = at->user,
+                                                   .is_building = entry->state == ENTRY_BUILDING,
+                                                   .queued_ms = entry->queued_ms};
     }
-    struct entry *first = NULL;
-    for (size_t i = 0; i < self->entry_count && self->building < self->config.builds_max; i++) {
-        struct entry *entry = self->entries[i];
-        if (entry->state == ENTRY_QUEUED && (first == NULL || entry->queued_ms < first->queued_ms))
-            first = entry;
+    for (size_t i = 0; i < self->entry_count; i++) { /* The node's own builds have no ticket. */
+        if (self->entries[i]->state != ENTRY_QUEUED)
+            continue;
+        entries[count] = self->entries[i];
+        requests[count++] = (struct turns_request){.queued_ms = self->entries[i]->queued_ms};
     }
-    return first;
+    size_t chosen = turns_choose(requests, count, self->config.builds_max, self->building);
+    return chosen < count ? entries[chosen] : NULL;
 }
 
 static void start_queued(struct env_store *self)
@@ -539,7 +538,7 @@ struct env_ticket *env_acquire(struct env_store *self, const struct env_request 
     while (*end != NULL)
         end = &(*end)->next;
     *end = ticket;
-    ticket->submitter = request->submitter;
+    ticket->user = request->user;
     ticket->python = python_find(self->pythons, self->python_count, request->python);
     if (check_date(self, request->as_of, &ticket->refusal) != 0) {
         ticket->blame = BLAME_CLUSTER;

@@ -76,6 +76,7 @@
 #include "runner/env/describe.h"
 #include "runner/env/list_policy.h"
 #include "runner/env/python.h"
+#include "runner/env/turns.h"
 
 #include <event2/event.h>
 #include <stdbool.h>
@@ -149,7 +150,7 @@ struct env_config {
     bool renews_early;           /* with uv, also after an hour, in the background */
     uint64_t cap_bytes;          /* finished environments in all, 0: 8 GiB */
     uint64_t build_max_bytes;    /* all that one build writes; 0: half of cap_bytes */
-    unsigned builds_max;         /* at once, 0: 4; one more for a submitter who has none of them */
+    unsigned builds_max;         /* at once, 0: 4; one more for a user who has none (turns.h) */
     const char *shared;          /* a folder in which nodes of this user share what they installed
                                     (lend.h); NULL: none. Not without jails */
     const struct env_peers *peers; /* borrowed; NULL: none. See env_store_set_peers() */
@@ -223,7 +224,7 @@ struct env_request {
      * the request fails with ENV_OTHER_PYTHON. A store without uv ignores them. */
     const char *other_pythons;
     const char *name;         /* who asks, for the log ("course/alice"); may be NULL */
-    uint64_t submitter;       /* on whose behalf, as in places_turn() */
+    struct turns_user user;   /* on whose behalf */
     bool needs_all;           /* all of it or nothing; else what cannot be installed is left out */
     /* NULL: this node decides. Else the `missing` of an environment for the same lists, maybe "":
      * the result has the same `missing`, or the request fails with BLAME_CLUSTER. */

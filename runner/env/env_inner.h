@@ -120,7 +120,7 @@ struct env_ticket {
     enum blame blame; /* of the refusal */
     struct wish wish;
     const struct python *python;
-    uint64_t submitter; /* as in env_request */
+    struct turns_user user; /* as in env_request */
     bool waited; /* it was no hit */
     char renews[HASH_HEX]; /* the key of the first generation, if it may renew its lists; or "" */
     bool has_old_versions; /* as in env_request */

@@ -14,7 +14,7 @@ import gitserver
 import plugin_runs
 import pytest
 import zips
-from course import STAFF
+from course import STAFF, Course, token_options
 from front import Front
 from gate import Gate
 from installs.index import BUILD_SYSTEM, node_variables, start_index
@@ -118,6 +118,28 @@ def test_others_run_beside_a_slow_installation(tmp_path: Path, index: Index, nod
         assert ana.evaluation(last)["step"] == "installing"
         for user in bob, ana:
             assert user.wait_done(submit(user, "pebble", QUICK), 120)["verdict"] == "passed"
+
+
+@NEEDS_UV
+def test_an_assignment_is_one_user_of_the_installers(tmp_path: Path, index: Index) -> None:
+    students = [f"s{number}" for number in range(INSTALLERS + 2)]
+    index.add_wheel("tally")
+    with Node(tmp_path, *token_options(tmp_path), "--drain-timeout", "1s", env=node_variables(index)) as node:
+        staff = User(node, STAFF)
+        roster = "name\n" + "\n".join(students)
+        course = Course.create(node, STAFF, {"test_given.py": zips.passing(1)}, roster)
+        for student in students:
+            index.faults[f"/simple/silent-{student}/"] = itertools.repeat(0)
+            course.hand_in(student, {"ferry.py": "", "requirements.txt": f"silent-{student}\n"})
+
+        def count_builds() -> list[int]:
+            metrics = course.ask("GET", "/metrics").body.decode()
+            return [int(re.findall(rf'^testmesh_environments{{state="{state}"}} (\d+)', metrics, re.M)[0])
+                    for state in ("building", "waiting")]
+
+        node.wait_until(lambda: sum(count_builds()) == len(students), "all students to need an installer", 120)
+        assert count_builds() == [INSTALLERS, len(students) - INSTALLERS]
+        assert staff.wait_done(submit(staff, "new", needing("tally")), 120)["verdict"] == "passed"
 
 
 def depot(backend: str) -> dict[str, str]:
