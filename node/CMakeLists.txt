@@ -39,7 +39,7 @@ testmesh_room(node_options
 
 # The daemon: the core, put together.
 testmesh_room(node
-    SOURCES address.c assemble.c early.c git_policy.c lag.c machine.c node.c repair.c scratch.c
+    SOURCES address.c assemble.c early.c git_policy.c lag.c machine.c node.c repair.c restart.c scratch.c
             unsandboxed.c way_out.c
     USES node_options api parcels slots)
 

@@ -671,5 +671,4 @@ void node_dismantle(struct node *self)
     free(self->program);
     free(self->runtime_dir);
     free(self->pythons);
-    node_options_fini(&self->options);
 }

@@ -42,6 +42,21 @@ static const struct http_route routes[] = {
     {.method = "PUT", ANY_PATH, .gate_ms = HOLD_MS},
 };
 
+static int refuse_for_room(const struct http_exchange *x, void *arg, struct err *err)
+{
+    (void)x;
+    (void)arg;
+    return err_refuse(err, ERR_UNAVAILABLE, "disk-full",
+                      "the disk of this node is full, and the node starts when there is room");
+}
+
+static const struct http_route full_disk_routes[] = {
+    {.method = "GET", ANY_PATH},
+    {.method = "DELETE", ANY_PATH},
+    {.method = "POST", ANY_PATH},
+    {.method = "PUT", ANY_PATH},
+};
+
 static bool has_fixed_port(const char *address)
 {
     const char *port = strrchr(address, ':');
@@ -51,13 +66,19 @@ static bool has_fixed_port(const char *address)
 static void start_server(struct early *self)
 {
     static const char *const any[] = {"*", NULL};
-    self->server =
-        http_server_new(self->base, &(struct http_config){.routes = routes,
-                                                          .route_count = countof(routes),
-                                                          .gate = hold_request,
-                                                          .authorize = refuse_request,
-                                                          .hosts = any,
-                                                          .limits = http_limits_default()});
+    struct http_config config = {.routes = routes,
+                                 .route_count = countof(routes),
+                                 .gate = hold_request,
+                                 .authorize = refuse_request,
+                                 .hosts = any,
+                                 .limits = http_limits_default()};
+    if (self->is_disk_full) {
+        config.routes = full_disk_routes;
+        config.route_count = countof(full_disk_routes);
+        config.gate = NULL;
+        config.authorize = refuse_for_room;
+    }
+    self->server = http_server_new(self->base, &config);
     for (size_t i = 0; i < self->listen_count; i++) {
         struct err err = ERR_INIT;
         uint16_t port;

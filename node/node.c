@@ -4,8 +4,11 @@
 #include "node/address.h"
 #include "node/machine.h"
 #include "node/node_inner.h"
+#include "node/restart.h"
+#include "node/store/probe.h"
 #include "proto/base/clock.h"
 #include "proto/base/log.h"
+#include "proto/base/log_writer.h"
 #include "proto/base/mem.h"
 #include "proto/base/new_folder.h"
 
@@ -24,6 +27,16 @@
 #define CLOSE_SHARE    6    /* the last sixth of --drain-timeout is for the open requests */
 #define LEAVE_MS       2000 /* for telling the peers, after --drain-timeout */
 #define ADDRESS_WAIT_S 60
+#define LIFE_MIN_MS    5000 /* between restarts, for a store that fails again at once */
+
+/* Besides exit codes, run() has these results. */
+enum { RUN_RESTART = -1, RUN_AWAIT_ROOM = -2 };
+
+static void print_failure(const char *text)
+{
+    owned_mem char *line = mem_printf("testmesh node: %s\n", text);
+    log_writer_print(STDERR_FILENO, line);
+}
 
 /* ---- running --------------------------------------------------------------------------------- */
 
@@ -128,6 +141,7 @@ static void extend_drain(struct node *self)
 static void drain(struct node *self, const char *why)
 {
     if (self->is_draining) {
+        self->must_restart = false;
         stop_loop(self);
         return;
     }
@@ -165,9 +179,8 @@ static void leave_if_idle(struct node *self)
     if (!self->has_joined) {
         const char *upgrade = host_upgrade_advice(self->host);
         self->exit_code = EXIT_TRY_AGAIN;
-        fprintf(stderr, "testmesh node: %s\n",
-                upgrade ? upgrade
-                        : "no full node has answered: check --join, --key-file and --cluster");
+        print_failure(
+            upgrade ? upgrade : "no full node has answered: check --join, --key-file and --cluster");
     }
     drain(self, "idle");
 }
@@ -176,11 +189,11 @@ void node_on_exit_wanted(void *arg, const char *why)
 {
     struct node *self = arg;
     self->exit_code = EXIT_CONFIG;
-    fprintf(stderr, "testmesh node: %s\n",
-            strcmp(why, "copied-node") == 0
-                ? "another process uses the identity of this data folder, perhaps from a copy of "
-                  "it: delete node.a.json and node.b.json from the copy"
-                : "the identity of this data folder is exhausted: start with a new folder");
+    print_failure(
+        strcmp(why, "copied-node") == 0
+            ? "another process uses the identity of this data folder, perhaps from a copy of "
+              "it: delete node.a.json and node.b.json from the copy"
+            : "the identity of this data folder is exhausted: start with a new folder");
     stop_loop(self);
 }
 
@@ -199,14 +212,37 @@ static bool has_terminal(void)
     return terminal >= 0;
 }
 
-/* A store that failed stays failed: what is acknowledged is safe on disk, and a fresh start is the
- * way on. Until then the others do what this node had to. */
+static void on_probed(void *arg, bool can_write)
+{
+    struct node *self = arg;
+    self->is_probing = false;
+    if (!can_write || self->is_draining || !self->is_running)
+        return;
+    self->must_restart = true;
+    drain(self, "restart");
+}
+
+static void probe_for_restart(struct node *self)
+{
+    if (self->is_probing || !restart_is_allowed(&self->options) ||
+        clock_mono_ms() - self->began_ms < LIFE_MIN_MS)
+        return;
+    self->is_probing = true;
+    probe_store(self->store, on_probed, self);
+}
+
+/* A store that failed stays failed: what is acknowledged is safe on disk, and the node restarts
+ * when the disk takes writes again. Until then the others do what this node had to. */
 static void on_store_check(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
     struct node *self = arg;
     const char *why = NULL;
+    if (self->has_abandoned) {
+        probe_for_restart(self);
+        return;
+    }
     if (self->must_verify && !self->is_leaving)
         extend_drain(self);
     if (self->options.worker)
@@ -215,7 +251,6 @@ static void on_store_check(evutil_socket_t fd, short what, void *arg)
         repair_step(&self->repair, self->store);
     if (self->is_draining || store_writable(self->store, &why))
         return;
-    event_del(self->store_check);
     log_error("store_failed", "%s", why ? why : "the store is not writable");
     self->has_abandoned = true;
     host_leave(self->host, NULL, self);
@@ -240,48 +275,48 @@ static void add_events(struct node *self)
     event_add(self->store_check, &(struct timeval){.tv_sec = 1});
 }
 
-static void print_slots(const struct pace *pace)
+static void put_slots(const struct pace *pace, struct buf *out)
 {
-    printf("  slots      %u", pace->least);
+    buf_printf(out, "  slots      %u", pace->least);
     if (pace->most > pace->least)
-        printf(", and up to %u while modules sleep or wait", pace->most);
-    printf("\n");
+        buf_printf(out, ", and up to %u while modules sleep or wait", pace->most);
+    buf_printf(out, "\n");
 }
 
 /* For a user on this machine, from which the advertised address may be unreachable. */
-static void print_next(const char *listen, uint16_t port)
+static void put_next(const char *listen, uint16_t port, struct buf *out)
 {
     const char *loopback = listen[0] == '[' ? "[::1]:" : "127.0.0.1:";
     owned_mem char *address =
         address_with_port(address_is_wildcard(listen) ? loopback : listen, port);
-    printf("  next       testmesh run PATH --node http://%s\n", address);
+    buf_printf(out, "  next       testmesh run PATH --node http://%s\n", address);
 }
 
-static void print_banner(const struct node *self)
+static void put_banner(const struct node *self, struct buf *out)
 {
     const char *warning = env_store_warning(self->envs);
-    printf("testmesh %s\n", TESTMESH_VERSION);
-    printf("  address    http://%s\n", self->address);
-    printf("  data       %s\n", self->options.data);
+    buf_printf(out, "testmesh %s\n", TESTMESH_VERSION);
+    buf_printf(out, "  address    http://%s\n", self->address);
+    buf_printf(out, "  data       %s\n", self->options.data);
     if (self->options.no_tests)
-        printf("  slots      none: workers or other nodes run the tests\n");
+        buf_printf(out, "  slots      none: workers or other nodes run the tests\n");
     else
-        print_slots(&self->slots.pace);
-    printf("  python     %s\n", self->pythons);
-    printf("  installer  %s\n", env_store_installer(self->envs));
-    printf("  sandbox    %s\n",
-           self->is_sandboxed ? self->jail.text : "none: tests run without a sandbox");
+        put_slots(&self->slots.pace, out);
+    buf_printf(out, "  python     %s\n", self->pythons);
+    buf_printf(out, "  installer  %s\n", env_store_installer(self->envs));
+    buf_printf(out, "  sandbox    %s\n",
+               self->is_sandboxed ? self->jail.text : "none: tests run without a sandbox");
     if (!self->is_sandboxed)
-        unsandboxed_print(&self->unsandboxed);
+        unsandboxed_describe(&self->unsandboxed, out);
     if (node_options_forbid_peers(&self->options))
-        printf("  peers      none: a node with tokens needs --key-file to have peers or workers\n");
+        buf_puts(out, "  peers      none: a node with tokens needs --key-file to have peers or "
+                      "workers\n");
     if (warning)
-        printf("  note       %s\n", warning);
+        buf_printf(out, "  note       %s\n", warning);
     if (self->options.worker)
-        printf("  role       worker: send evaluations to a full node\n");
+        buf_printf(out, "  role       worker: send evaluations to a full node\n");
     else
-        print_next(self->options.listen.items[0], self->port);
-    fflush(stdout);
+        put_next(self->options.listen.items[0], self->port, out);
 }
 
 /* `run`, `check` and `dev` show this text too, so it names no option without its command. */
@@ -289,11 +324,13 @@ static void print_sandbox_advice(const struct node *self)
 {
     if (self->jail.advice[0] == '\0')
         return;
-    fprintf(stderr, "%s\n", self->jail.advice);
+    owned_mem char *line = mem_printf("%s\n", self->jail.advice);
+    log_writer_print(STDERR_FILENO, line);
     if (self->options.require_isolation == OPTIONS_ISOLATION_NONE)
-        fputs("Code that you trust can run without a sandbox: set TESTMESH_ALLOW_UNSANDBOXED=1,\n"
-              "or start `testmesh node --allow-unsandboxed`.\n",
-              stderr);
+        log_writer_print(
+            STDERR_FILENO,
+            "Code that you trust can run without a sandbox: set TESTMESH_ALLOW_UNSANDBOXED=1,\n"
+            "or start `testmesh node --allow-unsandboxed`.\n");
 }
 
 static const char *find_missing_address(const struct node_options *options)
@@ -317,28 +354,68 @@ static bool await_addresses(const struct node_options *options)
         sleep(1);
         missing = find_missing_address(options);
     }
-    if (missing)
-        fprintf(stderr, "testmesh node: cannot listen on %s: this machine has no such address\n",
-                missing);
-    return !missing;
+    if (!missing)
+        return true;
+    owned_mem char *text =
+        mem_printf("cannot listen on %s: this machine has no such address", missing);
+    print_failure(text);
+    return false;
 }
 
 static int run(struct node *self, bool *has_started)
 {
     struct err err = ERR_INIT;
+    owned_buf banner = BUF_INIT;
+    /* The disk is probed before and after, because it may fill or empty during the start. */
+    bool was_full = probe_is_full(self->options.data);
     if (node_assemble(self, &err)) {
-        fprintf(stderr, "testmesh node: %s\n", err.text);
+        if (err.code != ERR_INVALID && err.code != ERR_CONFLICT &&
+            restart_is_allowed(&self->options) && (was_full || probe_is_full(self->options.data))) {
+            log_warn("disk_full", "the node starts when there is room: %s", err.text);
+            return RUN_AWAIT_ROOM;
+        }
+        print_failure(err.text);
         print_sandbox_advice(self);
         return err.code == ERR_INVALID ? EXIT_USAGE : 1;
     }
     *has_started = true;
     add_events(self);
-    print_banner(self);
+    put_banner(self, &banner);
+    log_writer_print(STDOUT_FILENO, buf_str(&banner));
     log_info("node_ready", "address=http://%s slots=%u", self->address,
              host_load(self->host).slots);
     repair_begin(&self->repair, self->store);
+    self->is_running = true;
     event_base_dispatch(self->base);
+    self->is_running = false;
+    if (self->must_restart && self->exit_code == 0)
+        return RUN_RESTART;
     return store_writable(self->store, NULL) ? self->exit_code : EXIT_TRY_AGAIN;
+}
+
+/* Runs a node from its start to its exit code. Does not return if the node restarts. */
+static int live(struct node *self, int argc, char **argv)
+{
+    struct new_folder data;
+    bool has_started = false;
+    owned_mem char *program = machine_program(); /* now, since an upgrade may replace the file */
+    owned_mem char *folder = mem_strdup(self->options.data); /* a worker changes the option */
+    new_folder_make(&data, folder, self->options.worker ? 0755 : 0700);
+    if (self->options.worker)
+        data.owns_content = false; /* other workers may keep their folders in it */
+    int code = run(self, &has_started);
+    if (code < 0)
+        restart_hold_signals();
+    node_dismantle(self);
+    if (!has_started)
+        new_folder_undo(&data);
+    new_folder_fini(&data);
+    if (code >= 0)
+        return code;
+    if (code == RUN_AWAIT_ROOM && !restart_await_room(folder, &self->options.listen))
+        return 0;
+    restart_exec(program, argc, argv);
+    return EXIT_TRY_AGAIN;
 }
 
 int node_main(int argc, char **argv)
@@ -365,21 +442,10 @@ int node_main(int argc, char **argv)
     log_setup((enum log_level)self->options.log_level,
               self->options.log_format == OPTIONS_LOG_JSON ||
                   (self->options.log_format == OPTIONS_LOG_AUTO && !isatty(2)));
-    if (!await_addresses(&self->options)) {
-        node_options_fini(&self->options);
-        free(self);
-        return EXIT_TRY_AGAIN;
-    }
-    struct new_folder data;
-    bool has_started = false;
-    new_folder_make(&data, self->options.data, self->options.worker ? 0755 : 0700);
-    if (self->options.worker)
-        data.owns_content = false; /* other workers may keep their folders in it */
-    int code = run(self, &has_started);
-    node_dismantle(self);
-    if (!has_started)
-        new_folder_undo(&data);
-    new_folder_fini(&data);
+    log_writer_start();
+    int code = await_addresses(&self->options) ? live(self, argc, argv) : EXIT_TRY_AGAIN;
+    log_writer_flush();
+    node_options_fini(&self->options);
     free(self);
     return code;
 }

@@ -63,6 +63,7 @@ struct node {
     uint64_t busy_ms; /* when it last had work, or started; monotonic */
     uint64_t started; /* modules, until then */
     bool has_joined;  /* it has seen a full node */
+    bool is_running;  /* its event loop */
     bool is_short; /* of room on the disk */
     /* A stopping node drains. It stops listening when its work is handed over, or shortly before its
      * time is up. It leaves the mesh when the requests have ended too, since they need its peers. */
@@ -70,6 +71,8 @@ struct node {
     bool must_verify;                /* it leaves when all copies are hashed */
     struct mesh_hand_over hand_over; /* the furthest point that it has reached with that */
     bool has_abandoned; /* the mesh, for a store that failed */
+    bool is_probing;    /* whether the disk of that store takes writes again */
+    bool must_restart;  /* after the drain */
     int exit_code;
 };
 

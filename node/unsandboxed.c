@@ -3,7 +3,6 @@
 #include "proto/base/log.h"
 #include "proto/base/mem.h"
 
-#include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -45,13 +44,13 @@ void unsandboxed_settle(const struct unsandboxed *self, const char *why_no_sandb
     log_warn("unsandboxed", "no sandbox (%s); tests: %s", why_no_sandbox, buf_str(&text));
 }
 
-void unsandboxed_print(const struct unsandboxed *self)
+void unsandboxed_describe(const struct unsandboxed *self, struct buf *out)
 {
-    owned_buf text = BUF_INIT;
-    restrictions_describe(&self->tests, &text);
-    buf_puts(&text, "\n             installers: ");
-    restrictions_describe(&self->installers, &text);
-    printf("             tests: %s\n", buf_str(&text));
+    buf_puts(out, "             tests: ");
+    restrictions_describe(&self->tests, out);
+    buf_puts(out, "\n             installers: ");
+    restrictions_describe(&self->installers, out);
+    buf_putc(out, '\n');
 }
 
 void unsandboxed_fini(struct unsandboxed *self)

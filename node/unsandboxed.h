@@ -26,8 +26,8 @@ int unsandboxed_init(struct unsandboxed *self, const struct node_options *option
  * another user. */
 void unsandboxed_settle(const struct unsandboxed *self, const char *why_no_sandbox);
 
-/* Prints the lines of the start banner. */
-void unsandboxed_print(const struct unsandboxed *self);
+/* Appends its lines of the start banner. */
+void unsandboxed_describe(const struct unsandboxed *self, struct buf *out);
 
 /* Restores the mode of the data folder, and frees the paths. Accepts a zeroed struct. */
 void unsandboxed_fini(struct unsandboxed *self);

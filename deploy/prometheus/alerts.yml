@@ -83,7 +83,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The store of {{ $labels.instance }} has stopped writing"
-          description: "Its disk has failed or was full. Repair it, then restart the node."
+          description: "Its disk has failed or is full. The node restarts itself when the disk takes writes."
 
       - alert: TestmeshStoreRepairing
         expr: testmesh_store_repairing == 1

@@ -359,9 +359,15 @@ void network_ping(struct http_exchange *x, void *arg)
 
 void network_healthz(struct http_exchange *x, void *arg)
 {
-    (void)arg;
+    const struct backend *self = arg;
     static const char ok[] = "ok\n";
-    http_reply_static(x, 200, "text/plain; charset=utf-8", ok, sizeof ok - 1);
+    struct err err = ERR_INIT;
+    if (store_writable(self->config.store, NULL)) {
+        http_reply_static(x, 200, "text/plain; charset=utf-8", ok, sizeof ok - 1);
+        return;
+    }
+    (void)err_refuse(&err, ERR_UNAVAILABLE, "store-not-writable", "a write to the disk has failed");
+    http_reply_problem(x, &err);
 }
 
 void network_readyz(struct http_exchange *x, void *arg)

@@ -27,7 +27,7 @@ static void put_store(struct exposition *out, const struct store *store,
                       const struct store_stats *stats)
 {
     exposition_gauge(out, "testmesh_store_writable",
-                     "Whether the store is writable; 0 until the node is restarted.",
+                     "Whether the store is writable; 0 from a failed write until the restart.",
                      store_writable(store, NULL));
     exposition_gauge(out, "testmesh_store_repairing", "Whether the store is being repaired.",
                      store_repairing(store));

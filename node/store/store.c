@@ -57,8 +57,6 @@ static int make_layout(struct store *self, struct err *err)
     self->dir_fd = open(self->dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (self->dir_fd < 0)
         return err_set(err, ERR_IO, "open %s: %m", self->dir);
-    if (file_remove_tree(self->tmp_dir, err))
-        return err->code;
     for (size_t i = 0; i < countof(names); i++) {
         owned_mem char *path = mem_printf("%s/%s", self->dir, names[i]);
         if (disk_make_dir(self->ops, path, err))
@@ -88,6 +86,7 @@ static void compact_at_start(struct store *self)
         return;
     self->log.failed = true;
     self->log.why = err;
+    self->snapshot_bytes = text.len; /* for probe_store() */
     stop_writing(self, &err);
 }
 
@@ -99,6 +98,7 @@ static int open_store(struct store *self, const struct store_options *options, s
     if (strlen(cluster) > 63)
         return err_set(err, ERR_INVALID, "the name of the mesh (--cluster) has more than 63 bytes");
     if (file_make_dirs(self->dir, 0700, err) || take_lock(self, err) ||
+        file_remove_tree(self->tmp_dir, err) || /* first, since it may fill the disk */
         nodefile_start(self->ops, self->dir, cluster, clock_wall_ms() / 1000, &self->identity,
                        err) ||
         make_layout(self, err) || store_load_losses(self, err) ||

@@ -28,7 +28,7 @@
  *
  * When the log cannot be written or synced the store stops writing for good: after a failed sync
  * nobody knows what is on disk, and trying again would report success for lost pages. Reads go on;
- * store_writable() says why; the process is to drain and be started again.
+ * store_writable() says why; the process is to drain and start again (node/restart.h).
  *
  * All functions are for the loop's thread only. */
 #ifndef NODE_STORE_STORE_H

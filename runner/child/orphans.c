@@ -16,8 +16,9 @@ void orphans_await(uint64_t limit_ms)
     while (clock_mono_ms() < deadline_ms) {
         pid_t reaped = waitpid(-1, NULL, WNOHANG);
         if (reaped < 0)
-            return;
+            break;
         if (reaped == 0)
             usleep(POLL_US);
     }
+    prctl(PR_SET_CHILD_SUBREAPER, 0); /* It would outlast an exec. */
 }

@@ -12,7 +12,7 @@
 void orphans_adopt(void);
 
 /* Blocks until this process has no child, or `limit_ms` are over. It kills nothing, and reaps every
- * child that ends, so no `struct child` may be in use. */
+ * child that ends, so no `struct child` may be in use. Ends the adoption. */
 void orphans_await(uint64_t limit_ms);
 
 #endif

@@ -49,8 +49,13 @@ def check_refused(node, *codes):
 def check_reads(node, id):
     assert node.evaluation(id)["status"] == "done"
     assert list(node.tests(id))
-    assert node.get("/stats").status == node.get("/healthz").status == 200
-    assert node.get("/readyz").status == 503
+    assert node.get("/stats").status == 200
+    assert node.get("/readyz").status == node.get("/healthz").status == 503
+
+
+def await_restart(node):
+    node.wait_until(lambda: "node_restarting" in node.tail(1 << 20), "the restart", timeout=HANG_S)
+    node.wait_ready(0)
 
 
 def run_node(*options, env=None, timeout=120):
@@ -209,15 +214,15 @@ def test_a_full_disk_refuses_uploads(disk, node):
     check_refused(node, "disk-full", "disk")
     check_refused(node, "disk-full", "disk", "store-not-writable")
     assert node.evaluation(id)["status"] == "done"
-    disk.make_room()
     node.stop()
+    disk.make_room()
     node.start()
     check_done(node, id)
     check_done(node, node.submit(SMALL))
 
 
 def test_a_disk_that_fills_while_modules_run(disk, node):
-    """The log cannot grow: no more is taken, what was done is shown, and the next start goes on."""
+    """The log cannot grow: no more is taken, what was done is shown, and the node goes on when there is room."""
     first = node.submit(SMALL)
     check_done(node, first)
     gate = Gate()
@@ -229,14 +234,10 @@ def test_a_disk_that_fills_while_modules_run(disk, node):
     node.wait_until(lambda: b"store-not-writable" in node.get("/readyz").body, "the store to give up", timeout=60)
     check_refused(node, "store-not-writable")
     check_reads(node, first)
+    node.wait_until(lambda: "store_failed" in node.tail(), "the node to leave the mesh", timeout=60)
+    shown = node.evaluation(second)["executed"]
     disk.make_room()
-    check_refused(node, "store-not-writable")  # nobody knows what is on disk: only a start helps
-    deadline = time.monotonic() + 3  # by then it has left the mesh; it answers before and after that
-    while time.monotonic() < deadline:
-        shown = node.evaluation(second)["executed"]
-        time.sleep(0.1)
-    assert node.stop() == TRY_AGAIN
-    node.start()
+    await_restart(node)
     document = check_done(node, second, "busy", 4)
     assert document["executed"] == 4 >= shown
     check_done(node, first)
@@ -252,8 +253,8 @@ def test_a_log_that_cannot_be_made(node):
     assert node.post_zip(SMALL).status == 503
     check_refused(node, "store-not-writable")
     check_reads(node, id)
-    shutil.move(log + ".away", log)
     assert node.stop() == TRY_AGAIN
+    shutil.move(log + ".away", log)
     node.start()
     check_done(node, id)
     check_done(node, node.submit(SMALL))
@@ -265,9 +266,9 @@ def test_a_log_that_is_removed(node):
     for path in glob.glob(os.path.join(node.data, "log", "*.jsonl")):
         os.unlink(path)
     assert node.post_zip(SMALL).status == 503
-    check_refused(node, "store-not-writable")
-    assert node.get("/healthz").status == 200
-    assert node.stop() == TRY_AGAIN
+    await_restart(node)
+    assert "store_stopped" in node.tail(1 << 20)
+    check_done(node, node.submit(SMALL))
 
 
 def test_a_read_only_folder_is_refused(tmp_path):

@@ -291,7 +291,7 @@ def test_c1_a_busy_machine_has_no_false_deaths(mesh):
 # ---- D: disks ----
 
 def test_d1_the_owners_disk_fills(mesh, disk):
-    """It takes nothing more and says so; what it had accepted is finished by the others."""
+    """It takes nothing more and says so; the others finish what it had accepted, and it comes back by itself."""
     small = disk[1]
     if small is None:
         pytest.skip("only root can mount a small disk")
@@ -310,8 +310,7 @@ def test_d1_the_owners_disk_fills(mesh, disk):
         check(mesh, id, before, among=others)
     finally:
         small.make_room()
-    owner.stop()
-    owner.restart()
+    owner.wait_ready(0)
     mesh.wait_agree()
     check(mesh, id, before)
     before = mesh.totals()
