@@ -253,7 +253,7 @@ def test_compiled_layers_are_used(runner, tmp_path):
         def test(): assert lib.f() == 1
         def test_time():
             import os
-            before = os.stat(lib.__cached__).st_mtime
+            before = os.stat(lib.__spec__.cached).st_mtime
             assert before > 1000000000
     """)
     assert result["outcome"] == "passed", result["output"]

@@ -20,7 +20,7 @@ USES = """
 import os, subprocess, {name}
 
 def test():
-    assert os.path.exists({name}.__cached__)
+    assert os.path.exists({name}.__spec__.cached)
     assert hasattr({name}, "RESULTS") or subprocess.check_output(["{name}"]) == b"{name}\\n"
 """
 

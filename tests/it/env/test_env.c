@@ -223,8 +223,8 @@ static void build_and_hit(const char *dir, enum env_installer installer)
     assert_says(first.env, "import sys; print(sys.prefix)", first.env->root);
     assert_says(first.env,
                 "import os, sys, pytest, _pytest.terminal, _pytest.assertion.rewrite\n"
-                "code = [m.__cached__ for m in sys.modules.values() if getattr(m, '__cached__', '')"
-                " and 'site-packages' in m.__cached__]\n"
+                "specs = [getattr(m, '__spec__', None) for m in sys.modules.values()]\n"
+                "code = [s.cached for s in specs if s and 'site-packages' in (s.cached or '')]\n"
                 "print(len(code) > 50, [path for path in code if not os.path.exists(path)])",
                 "True []");
     if (runtime != NULL)
@@ -416,7 +416,7 @@ static void byte_code_is_shared_and_builds_cannot_touch_it(void **unused)
     assert_int_equal(count_code("code"), before); /* it took, and gave nothing */
     assert_int_equal(code_of(nosy.env, "plain"), plain);
     assert_int_not_equal(code_of(nosy.env, "fresh"), 0);
-    assert_says(nosy.env, "import plain; print(plain.__cached__, plain.VERSION)", "1.0");
+    assert_says(nosy.env, "import plain; print(plain.__spec__.cached, plain.VERSION)", "1.0");
     struct answer after = get_good("plain\nfresh<2\n");
     assert_int_equal(code_of(after.env, "plain"), plain);
     assert_int_not_equal(code_of(after.env, "fresh"), code_of(nosy.env, "fresh"));
