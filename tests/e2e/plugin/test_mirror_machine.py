@@ -224,6 +224,21 @@ def test_a_failed_connection_takes_no_module_from_its_database(node: Node, calle
     assert done.returncode == 0 and "2 passed, 2 skipped" in done.stdout and ", 1 here" in done.stdout, done.stdout
 
 
+def test_the_metadata_of_editable_installations_is_sent(node: Node, caller: Caller, tmp_path: Path) -> None:
+    """Only the first folder is on the import path, and setuptools writes all these files."""
+    test = """import glob, os
+def test_it():
+    assert len([name for _, _, names in os.walk(".") for name in names if name == "not-zip-safe"]) == 2
+    assert [open(path).read() for path in glob.glob("**/requires.txt", recursive=True)] == ["x @ https://host/x"] * 2
+"""
+    checkout = Checkout(caller, node, tmp_path, {".gitignore": "*.egg-info", "test_it.py": test, "lib/src/b.py": ""})
+    files = {"PKG-INFO": "", "dependency_links.txt": "", "not-zip-safe": "", "requires.txt": "x @ https://me:pw@host/x"}
+    for folder in ("a.egg-info", "lib/src/b.egg-info"):
+        write(checkout.project / folder, files)
+    done = checkout.run()
+    assert done.returncode == 0 and ", 0 here" in done.stdout, done.stdout
+
+
 def test_an_ignored_folder_without_files_exists_on_the_mesh(node: Node, caller: Caller, tmp_path: Path) -> None:
     test = "import os\ndef test_it(): assert os.listdir('media') == ['a'] and not os.path.exists('media/a/b')\n"
     checkout = Checkout(caller, node, tmp_path, {".gitignore": "media/", "test_it.py": test})

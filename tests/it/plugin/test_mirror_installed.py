@@ -20,6 +20,7 @@ from plugin_runs import write  # noqa: E402
 from testmesh.plugin import namesakes, returned  # noqa: E402
 from testmesh.plugin.layout import Layout  # noqa: E402
 from testmesh.plugin.mirror import markers, record, relocate  # noqa: E402
+from testmesh.plugin.mirror.files import add_egg_infos  # noqa: E402
 from testmesh.plugin.mirror.import_path import InitialPath  # noqa: E402
 from testmesh.plugin.mirror.packages import NewPlan, Packages  # noqa: E402
 from testmesh.plugin.mirror.rejected import Rejected  # noqa: E402
@@ -166,7 +167,8 @@ def test_neither_testmesh_nor_a_current_folder_outside_is_sent(here: Machine, tm
     write(tmp_path, {"beside.py": "", "more/x.egg-info/PKG-INFO": ""})
     here.describe([tmp_path], [ROOT / "python", tmp_path / "more"])
     assert here.layout.folders == [here.top, tmp_path / "more"]
-    assert ".testmesh-outside/_/more/x.egg-info/PKG-INFO" in here.sent
+    add_egg_infos(here.layout, Upload(here.config, here.layout.files))
+    assert ".testmesh-outside/_/more/x.egg-info/PKG-INFO" in here.layout.files
     assert here.packages.withheld_modules() == {"beside"}
 
 

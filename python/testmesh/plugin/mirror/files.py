@@ -1,12 +1,13 @@
 """Completes the upload of mirror mode with the files and environment variables that the tests need from here.
 
-After the local collection it adds the folders on the import path, the git-ignored code that was loaded, and a few
-harmless variables. Everything else is withheld. Only its names are sent, in withheld.json, so that the mesh can notice
-a test that needs it.
+After the local collection it adds the folders on the import path, the git-ignored code that was loaded, the
+metadata of editable installations, and a few harmless variables. Everything else is withheld. Only its names are sent,
+in withheld.json, so that the mesh can notice a test that needs it.
 """
 
 from __future__ import annotations
 
+import contextlib
 import os
 import posixpath
 import sys
@@ -16,11 +17,11 @@ from typing import Iterable, Iterator
 
 import pytest
 
-from testmesh.plugin import request, unignored
+from testmesh.plugin import request, sensitive, unignored
 from testmesh.plugin.declared import find_settings_folder, read_settings
 from testmesh.plugin.layout import OUTSIDE, Layout, local_name
-from testmesh.plugin.mirror import unsent, variables, withheld
-from testmesh.plugin.mirror.ignored import Folder
+from testmesh.plugin.mirror import relocate, unsent, variables, withheld
+from testmesh.plugin.mirror.ignored import Folder, list_entries
 from testmesh.plugin.mirror.loaded import LIBRARY, Loaded
 from testmesh.plugin.mirror.local import name_permission
 from testmesh.plugin.mirror.upload import Upload
@@ -72,6 +73,23 @@ def list_libraries(layout: Layout, needed: set[str]) -> list[str]:
     return sorted(name for name in names if name in layout.files and is_for_this_system(layout.files[name]))
 
 
+def add_egg_info(layout: Layout, upload: Upload, folder: Path) -> None:
+    for entry in list_entries(str(folder)):
+        if entry.is_file(follow_symlinks=False) and not sensitive.is_secret_store(entry.name):
+            with contextlib.suppress(OSError):  # the tests could not read it either
+                content = relocate.without_passwords(Path(entry.path).read_bytes())
+                layout.add_files(folder, {entry.name: upload.store(content)})
+
+
+def add_egg_infos(layout: Layout, upload: Upload) -> None:
+    """An editable installation leaves setuptools' metadata beside the code, where git usually ignores it. It is sent
+    even if it is not on the import path, or every test that lists the folder above it would be handed back."""
+    for path in layout.folders:
+        for name in withheld.list_unsent(Folder(path), sent_below(layout, path), set()):
+            if name.endswith(".egg-info/"):
+                add_egg_info(layout, upload, path / name)
+
+
 def list_withheld(layout: Layout, outputs: set[Path]) -> list[str]:
     names = {layout.mesh_name(path) for path in layout.folders if os.path.isfile(path)}.difference(layout.files)
     for path in layout.folders:
@@ -121,6 +139,7 @@ class Files:
         layout, self.copies = remote.layout, copies
         add_import_path(layout)
         self.added |= add_ignored(layout, self.loaded)
+        add_egg_infos(layout, upload)
         self._list_additions(remote)
         upload.add_json("libraries.json", list_libraries(layout, self.loaded.files.union(map(str, self.added))))
         names = variables.withheld(self.environ, [*self._forward_variables(remote, upload), *remote.secrets])

@@ -17,7 +17,6 @@ from testmesh.plugin.mirror.installed import list_folder
 
 OWN_FOLDER = Path(__file__).resolve().parents[2]
 SITE_NAMES = ("site-packages", "dist-packages")
-EGG_FILES = ("PKG-INFO", "SOURCES.txt", "entry_points.txt", "namespace_packages.txt", "requires.txt", "top_level.txt")
 LINK_TREE = "__editable__."  # setuptools' strict mode installs into a folder of links (contents.py)
 
 
@@ -65,12 +64,6 @@ def is_provided(entry: Path, sites: list[Path]) -> bool:
     return (entry.name in ("lib-dynload", "DLLs") or entry.name.startswith(LINK_TREE)
             or entry in (Path(sys.prefix).resolve(), Path(sys.base_prefix).resolve())
             or (entry.suffix != ".egg" and any(map(entry.is_relative_to, owners))))
-
-
-def list_egg_infos(folders: list[Path]) -> list[Path]:
-    """setuptools keeps metadata beside the code, where git usually ignores it."""
-    infos = [folder / name for folder in folders for name in list_folder(folder) if name.endswith(".egg-info")]
-    return [info / name for info in infos for name in EGG_FILES if (info / name).is_file()]
 
 
 def sort_entries(start: InitialPath, top: Path) -> ImportPath:

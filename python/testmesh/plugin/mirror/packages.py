@@ -16,7 +16,7 @@ from typing import Any
 
 from testmesh.plugin import verdict
 from testmesh.plugin.layout import Layout
-from testmesh.plugin.mirror import import_path, markers, relocate
+from testmesh.plugin.mirror import import_path, markers
 from testmesh.plugin.mirror.import_path import InitialPath, resolve_below
 from testmesh.plugin.mirror.installed import Origin, Package, find_packages, list_folder, module_names
 from testmesh.plugin.mirror.plan import Plan
@@ -65,7 +65,7 @@ class Packages:
                         upload.add_bytes(folder + name, content)
                     else:
                         upload.add_file(folder + name, content)
-        upload.add_json("environment.json", {**self.plan.environment(), "path": self._add_import_path(upload)})
+        upload.add_json("environment.json", {**self.plan.environment(), "path": self._add_import_path()})
         if sys.platform != "linux":
             self._refuse_extensions()
 
@@ -75,7 +75,7 @@ class Packages:
         return any(sys.modules.get(name) is not None for name in package.modules) or bool(
             source and any(Path(file).is_relative_to(source) for file in self.loaded))
 
-    def _add_import_path(self, upload: Upload) -> dict[str, list[str]]:
+    def _add_import_path(self) -> dict[str, list[str]]:
         """Registers the folders of the import path for the upload. Returns their names on the mesh, for
         environment.json."""
         layout, path = self.layout, self.path
@@ -84,8 +84,6 @@ class Packages:
         parts = {key: [resolve_below(folder, layout.top) for folder in folders] for key, folders in parts.items()}
         for folder in itertools.chain(*(contents.folders for contents in self.plan.sent.values()), *parts.values()):
             layout.add_folder(folder)
-        for file in import_path.list_egg_infos(parts["first"] + parts["last"]):
-            layout.files.setdefault(layout.mesh_name(file), upload.store(relocate.without_passwords(file.read_bytes())))
         return {key: list(map(layout.mesh_name, folders)) for key, folders in parts.items()}
 
     def _refuse_extensions(self) -> None:
