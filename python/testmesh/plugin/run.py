@@ -152,11 +152,10 @@ class MeshRun:
             option.mesh_dist = "load"
         elif not option.mesh_dist and xdist.read_setting(self.config) == "no":
             option.mesh_dist = "no"
-        if hasattr(option, "numprocesses"):  # turn off pytest-xdist
-            option.numprocesses, option.dist, option.tx = None, "no", []
         if sysconfig.get_config_var("Py_GIL_DISABLED"):  # a node would take the ordinary build of this version
             self.missing_python = "a free-threaded Python"
         self._choose_where_to_run()
+        self.parallel.take_over(has_local_tests=bool(self.mirror and not self.local_line))
         if self.local_line and any(getattr(option, name, None) for name in ("looponfail", "regen_from")):
             print(self.local_line, flush=True)  # these options start no session in this process
         yield
@@ -270,7 +269,7 @@ class MeshRun:
                         self.remote, None if self.command.find_update_option() else session.items)
 
     def _stay_here(self, remote: Remote) -> None:
-        """Leaves the collected tests to pytest's own loop, because no node has this version of Python."""
+        """Leaves the collected tests to this machine, because no node has this version of Python."""
         remote.evaluation.early_upload.close()
         self.remote, self.summary, self.missing_python = None, Summary(), f"Python {PYTHON}"
         self._choose_where_to_run()
@@ -282,7 +281,7 @@ class MeshRun:
                 self._run_mirror(session)
         if self.mirror and self.local_line:
             write_line(self.config, self.local_line, yellow=True)
-            return None
+            return self.parallel.run_all() or None
         if not self.mirror and not self.detect:
             withdraw_collection(session)
             self._collect_on_mesh(session)

@@ -101,6 +101,47 @@ def test_red():
     project.assert_no_process_left()
 
 
+CONTROLLED = {**OK, "test_a.py": MARKED + "def test_a(url): note(url)\n", "conftest.py": """
+import pytest, xdist
+URL = pytest.StashKey()
+@pytest.hookimpl(tryfirst=True)
+def pytest_sessionstart(session):
+    if xdist.is_xdist_controller(session):
+        session.config.stash[URL] = f"{session.config.option.dist}-{session.config.option.numprocesses}"
+def pytest_configure_node(node): node.workerinput["url"] = node.config.stash[URL]
+@pytest.fixture(scope="session")
+def url(request):
+    assert not xdist.is_xdist_controller(request)
+    return request.config.workerinput["url"] if xdist.is_xdist_worker(request) else "own"
+"""}
+
+
+def test_plugins_see_a_controller(make: Make) -> None:
+    project = make(CONTROLLED)
+    assert "2 passed" in project.run("-n2") and project.workers() == {"load-2": "gw0"}
+
+
+@pytest.mark.soak
+def test_no_test_runs_in_a_controller(make: Make) -> None:
+    project = make(CONTROLLED)
+    for word in ("--pdb", "--mesh-dist=no"):
+        assert "2 passed" in project.run("-n2", word) and project.workers() == {"own": "main"}
+    write(project.folder, {"conftest.py": CONTROLLED["conftest.py"] + "import testmesh.plugin.run\n"
+                                                                      "testmesh.plugin.run.PYTHON = '3.30'\n"})
+    text = project.run("-n2", "--dist=loadfile")
+    assert "no node has Python 3.30" in text and "2 passed" in text and "has no effect" not in text, text
+    assert list(project.workers()) == ["loadfile-2"]
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("code", [None, 0, 7])
+def test_an_exit_in_a_worker_that_starts_after_the_mesh(make: Make, code: int | None) -> None:
+    project = make({"test_a.py": HEAD + f"def test_1(): pass\n@local\ndef test_2(): pytest.exit('enough', {code})\n"
+                                        "@local\ndef test_3(): note(3)\n"})
+    text = project.run("-n1", code=2 if code is None else code)
+    assert "1 passed" in text and "Exit: enough" in text and not project.lines(), text
+
+
 def test_the_number_of_workers_is_that_of_xdist(make: Make) -> None:
     project = make({"test_a.py": MARKED + "@pytest.mark.parametrize('n', range(9))\ndef test_a(n): note(n)\n",
                     "pytest.ini": "[pytest]\nmesh_local_parallel = true\n",

@@ -9,6 +9,7 @@ import contextlib
 import os
 import re
 import sys
+from collections import deque
 from typing import Callable, Hashable, Iterator
 
 import pytest
@@ -22,6 +23,7 @@ from testmesh.plugin.remote import Remote
 
 OPTION = "--mesh-local-parallel"
 OLDEST_XDIST = (2, 5)
+XDIST_SESSION = ("dsession", "terminaldistreporter")  # the plugins with which xdist runs a session itself
 
 Unit = list[pytest.Item]  # tests that one worker runs, in this order
 
@@ -66,7 +68,8 @@ def find_early(items: list[pytest.Item], dist: str) -> list[Unit]:
 
 
 class Parallel:
-    """A plugin. Call read_options() before xdist's options are reset; run() and cut_short() need running()."""
+    """A plugin. Call read_options(), then take_over(), before xdist reads its options. run() and cut_short() need
+    running()."""
 
     session: pytest.Session
     census: CaseCounter
@@ -105,6 +108,22 @@ class Parallel:
             self.obstacle = "" if self.count else "-n asks for no workers"
             config.pluginmanager.register(self)
 
+    def take_over(self, has_local_tests: bool) -> None:
+        """Keeps xdist's own session from starting. If workers may run, -n and --dist stay, by which plugins know that
+        this process is their controller. `has_local_tests`: the mesh may leave tests to this machine."""
+        self.count *= has_local_tests
+        self._check_scheduler()
+        for name in XDIST_SESSION:
+            self.config.pluginmanager.set_blocked(name)
+
+    def _check_scheduler(self) -> None:
+        """Turns xdist off unless workers may run. The collection may load a further conftest.py with a scheduler."""
+        option = self.config.option
+        if self.count and self.config.hook.pytest_xdist_make_scheduler.get_hookimpls():
+            self.count, self.obstacle = 0, "it cannot follow the scheduler of pytest_xdist_make_scheduler()"
+        if not self.count and hasattr(option, "numprocesses"):
+            option.numprocesses, option.dist, option.tx = None, "no", []
+
     @pytest.hookimpl(hookwrapper=True)
     def pytest_sessionstart(self) -> Iterator[None]:
         yield
@@ -113,18 +132,22 @@ class Parallel:
     @contextlib.contextmanager
     def running(self, session: pytest.Session, remote: Remote, census: CaseCounter) -> Iterator[None]:
         """Encloses the run of all tests. No worker is left at its end."""
-        if self.count and self.config.hook.pytest_xdist_make_scheduler.get_hookimpls():
-            self.count, self.obstacle = 0, "it cannot follow the scheduler of pytest_xdist_make_scheduler()"
+        self._check_scheduler()
         if not self.count:
             yield
             return
         self.session, self.census, self.top = session, census, str(remote.layout.top)
         remote.evaluation.meanwhile = self._run_early
+        with self._closing():
+            yield
+
+    @contextlib.contextmanager
+    def _closing(self) -> Iterator[None]:
         with signals.interrupting():
             try:
                 yield
             except KeyboardInterrupt as error:
-                if self.pool and not isinstance(error, session.Interrupted):
+                if self.pool and not isinstance(error, self.session.Interrupted):
                     self.pool.abort()
                 raise
             finally:
@@ -172,10 +195,18 @@ class Parallel:
         if items:
             yield from self._start(divide(items, self.dist, is_whole)).report()
 
+    def run_all(self) -> bool:
+        """Runs the whole suite after running() has found no node for it, since a controller may lack the set-up for
+        tests. Returns False if there are no workers."""
+        if self.count:
+            with self._closing():
+                deque(self.run(self.session.items, lambda item: False), maxlen=0)
+        return bool(self.count)
+
     def list_notes(self, is_mirror: bool, is_all_local: bool) -> Iterator[str]:
         """`is_all_local` means that an option such as --pdb has kept the whole run in this process."""
         obstacle = ("detect mode runs no test here" if not is_mirror else
-                    "the whole run is local" if is_all_local else self.obstacle)
+                    "the whole run is local" if is_all_local and not self.count else self.obstacle)
         if self.has_started and not is_mirror:
             yield "warning: marked tests had started here before the switch to detect mode; their results do not count"
         elif self.is_wanted and obstacle:
