@@ -303,8 +303,7 @@ class Handback:
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_runtest_makereport(self, item: pytest.Item, call: pytest.CallInfo[None]) -> Wrapper:
         outcome = yield
-        if self.tainted and not self.uses:
-            self.uses += [self.tainted[fixture] for fixture in list_fixtures(item) if fixture in self.tainted]
+        self._inherit_uses(item)
         if call.excinfo and isinstance(call.excinfo.value, OSError) and call.excinfo.value.errno == errno.EXDEV:
             self.uses.append("moves or links a file between two file systems of the sandbox")
         if call.excinfo and not self.uses and not outcome.excinfo:
@@ -315,6 +314,22 @@ class Handback:
             explain_failure(outcome.get_result(), "\n".join(
                 "In this process, the import of %s was cut short, because it %s." % (path[len(self.root) + 1:], why)
                 for path, why in list(self.cut_short.items())[:CUT_SHORT_MAX]))
+
+    def takes_exit(self, item: pytest.Item, report: Any, error: BaseException) -> bool:
+        """Hands back a test whose pytest.exit() may be due to the mesh, and returns whether it has. Any sign counts:
+        once the suite has stopped, it is too late for the caller to look for a missing path."""
+        self._inherit_uses(item)
+        if self.local == "allowed":
+            self.signs.add_error(error)
+            self._take_signs()
+            self.uses += [excuse.explain_sign(True, sign) for sign in self._gather_signs(item, with_module=True)]
+        if self.uses:
+            self._hand_back(item, report)
+        return bool(self.recorder.withdrawn == item.nodeid)
+
+    def _inherit_uses(self, item: pytest.Item) -> None:
+        if self.tainted and not self.uses:
+            self.uses += [self.tainted[fixture] for fixture in list_fixtures(item) if fixture in self.tainted]
 
     def _gather_signs(self, item: pytest.Item, with_module: bool) -> signs.Found:
         fixtures = list(list_fixtures(item))

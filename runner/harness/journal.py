@@ -7,6 +7,7 @@ In strict mode, ending.py returns it as journal.json. Empty fields are left out,
     written      the files that the process wrote into the project and does not return
     checks       {plugin: its summary, or null if its final checks were skipped}, from worker.py
     worker       [workerinput, workeroutput as serial.py encodes it, number of tests that ran], from worker.py
+    exit         [test, reason, return code or null, whether the test had an outcome] of pytest.exit(), from exits.py
     replay       if a test failed: {"failed": [function], "modules": [path], "tests": [[path, *Identity]],
                  "seeds": {option: value}, "hash_seed": text}, each list in the order of the process
 """
@@ -76,6 +77,7 @@ class Journal:
         self.warnings: dict[str, int] = {}
         self.checks: dict[str, str | None] = {}
         self.worker: list[Any] = []
+        self.exit: list[Any] = []
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         self.counts_warnings = limits_warnings(session.config)
@@ -108,7 +110,7 @@ class Journal:
         """Returns the entries for the zip, after pytest has ended. The caller fetches the paths in `returned`."""
         written = (self.mask(path) for path in find_written(self.root, self.begin_ns) if path not in returned)
         fields = {"properties": self.properties, "warnings": self.warnings, "checks": self.checks,
-                  "worker": self.worker,
+                  "worker": self.worker, "exit": self.exit,
                   "written": sorted(itertools.islice(written, WRITTEN_MAX)),
                   "replay": self.failed and self._describe_process()}
         fields = {key: value for key, value in fields.items() if value}

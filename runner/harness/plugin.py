@@ -429,8 +429,10 @@ class Recorder:
         if "TESTMESH_PLUGIN" not in job["variables"] and not job["known"]:  # the caller's pytest shows all warnings
             self.helpers.append(unchecked.Finder(self))
         if self.is_own and "TESTMESH_PLUGIN" in job["variables"]:  # see roles.py
-            from . import reporter, worker
+            from . import exits, reporter, worker
 
+            if self.ending.journal:
+                self.helpers.append(exits.Exits(self))
             self.is_worker = job["is_worker"] = bool(self.selection and self.ending.journal)
             if self.is_worker:
                 self.helpers += [worker.Worker(root, self), reporter.Reporter(self)]

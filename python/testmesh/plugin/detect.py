@@ -44,8 +44,8 @@ class Detect:
             self._report_collection(session, ordering)
             remote.replay_all(session, self.tests)
             raise
-        self._report_collection(session, ordering)
         remote.finish()
+        self._report_collection(session, ordering)
 
     def run(self, session: pytest.Session) -> None:
         self.remote.replay_all(session, self.tests)
@@ -76,7 +76,7 @@ class Detect:
                 collectors.add(record["test"])
                 if is_failure(record):
                     self.remote.reported.add(record["test"])
-            elif ordering.is_left_out(record["test"]):
+            elif ordering.is_left_out(record["test"]) and record["test"] not in self.remote.journals.exits:
                 if ordering.is_deselected(record["test"]):
                     left_out += 1
             else:

@@ -124,6 +124,7 @@ class Evaluation:
         self.tree: str | None = None  # the node's digest of the files; the response to a repeated request has none
         self.has_sent_all = False
         self.cancelled = ""  # the last id that cancel() was called for
+        self.zips: dict[str, bytes] = {}  # the downloaded ones, by their hash
         self.early_upload = EarlyUpload(node)
         config.add_cleanup(self.early_upload.close)
 
@@ -249,8 +250,9 @@ class Evaluation:
         for note in response.get("notes", ()):
             self.progress.alert(note, is_failure=False)
 
-    def follow(self, maxfail: int, early: EarlyFailures, waits: bool) -> bool:
-        """Shows the progress until the evaluation ends, or cancels it after `maxfail` failures (0: no limit).
+    def follow(self, maxfail: int, early: EarlyFailures, waits: bool, is_last: Callable[[bytes], bool]) -> bool:
+        """Shows the progress until the evaluation ends. Cancels it after `maxfail` failures (0: no limit), or once a
+        process has returned a zip for which `is_last` holds.
 
         With `waits`, only the results of finished modules count, and not the provisional failures in `early`. Returns
         whether provisional failures have stopped the run."""
@@ -272,6 +274,8 @@ class Evaluation:
                         for modules in data.get("module_results", {}).values():
                             done.update((path, each) for path, each in modules.items() if each.get("status") == "done")
                         early.show_repeats(data)
+                        if self._ends_early(data, is_last):
+                            return False
                         if "wait" in data:
                             self.progress.show_wait(data["wait"]["message"])
                         elif "node" in data.get("preparation", {}):
@@ -292,6 +296,14 @@ class Evaluation:
                 if time.monotonic() - last_event_at + pause > limit:
                     raise MeshFault(str(error) or type(error).__name__) from None
                 time.sleep(pause)
+
+    def _ends_early(self, event: dict[str, Any], is_last: Callable[[bytes], bool]) -> bool:
+        with contextlib.suppress(MeshFault):  # a later result may have replaced the zip
+            if (event.get("executing") or event.get("pending")) and any(map(is_last, self.fetch_zips(event))):
+                time.sleep(GRACE_S)
+                self.cancel()
+                return True
+        return False
 
     def cancel(self) -> bool:
         """Returns whether a node has responded. If none has, the evaluation may run to its end."""
@@ -363,7 +375,9 @@ class Evaluation:
                   if name}
         for name, place in places.items():
             try:
-                yield self.node.request_retrying("GET",
-                                                 f"/evaluation/{self.id}/files/{urllib.parse.quote(place)}?hash={name}")
+                if name not in self.zips:
+                    self.zips[name] = self.node.request_retrying(
+                        "GET", f"/evaluation/{self.id}/files/{urllib.parse.quote(place)}?hash={name}")
             except Refused as error:
                 raise MeshFault(f"{place}: {error}") from None
+            yield self.zips[name]

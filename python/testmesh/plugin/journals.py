@@ -1,7 +1,8 @@
-"""Reads and merges the journals that the pytest processes on the mesh return, after an evaluation has ended.
+"""Reads and merges the journals that the pytest processes on the mesh return.
 
 A journal (runner/harness/journal.py) has the facts that the results lack: recorded properties, counts of warnings,
-files that the tests wrote, the summaries of plugins, and `workeroutput` in the style of pytest-xdist.
+files that the tests wrote, the summaries of plugins, `workeroutput` in the style of pytest-xdist, and a call of
+pytest.exit().
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ import json
 import time
 from typing import Any, Iterable, NamedTuple
 
+from testmesh.plugin import returned
 from testmesh.plugin.layout import Layout
 from testmesh.plugin.mirror import serial
 from testmesh.plugin.mode import join_names
@@ -33,6 +35,19 @@ def parse_output(workerinput: Any, workeroutput: Any, tests: Any) -> WorkerOutpu
     return WorkerOutput(dict(workerinput), workeroutput, int(tests))
 
 
+class Exit(NamedTuple):
+    """A call of pytest.exit(). Its process has run no further test."""
+
+    test: str
+    reason: str
+    code: int | None
+    has_outcome: bool  # the call came after the test's own result, as in a teardown
+
+
+def parse_exit(test: Any, reason: Any, code: Any, has_outcome: Any) -> Exit:
+    return Exit(str(test), str(reason), None if code is None else int(code), bool(has_outcome))
+
+
 class Journal(NamedTuple):
     properties: dict[str, list[list[str]]]
     warnings: dict[str, int]
@@ -40,6 +55,7 @@ class Journal(NamedTuple):
     can_replay: bool
     checks: dict[str, str | None]
     output: WorkerOutput | None
+    exit: Exit | None
 
 
 def parse(text: bytes) -> Journal | None:
@@ -53,10 +69,17 @@ def parse(text: bytes) -> Journal | None:
                           [str(name) for name in fields.get("written", ())], "replay" in fields,
                           {name: text if text is None else str(text)
                            for name, text in fields.get("checks", {}).items()},
-                          parse_output(*fields["worker"]) if "worker" in fields else None)
+                          parse_output(*fields["worker"]) if "worker" in fields else None,
+                          parse_exit(*fields["exit"]) if "exit" in fields else None)
     except (ValueError, TypeError, AttributeError, OverflowError, RecursionError):
         return None
     return journal if all(0 <= count <= WARNINGS_MAX for count in journal.warnings.values()) else None
+
+
+def has_exit(archive: bytes) -> bool:
+    """Whether the process that has returned this zip was stopped by pytest.exit()."""
+    texts = returned.unpack([archive], []).get(returned.JOURNAL, ())
+    return any(journal and journal.exit for journal in map(parse, texts))
 
 
 class Journals:
@@ -71,6 +94,7 @@ class Journals:
         # end.
         self.checks: dict[str, str | None] = {}
         self.outputs: list[WorkerOutput] = []
+        self.exits: dict[str, Exit] = {}  # by the test's local id
 
     def read(self, texts: Iterable[bytes]) -> list[Fault]:
         local_id = self.layout.local_id
@@ -83,6 +107,8 @@ class Journals:
             self.checks.update((name, text) for name, text in journal.checks.items() if self.checks.get(name) is None)
             if journal.output:
                 self.outputs.append(journal.output)
+            if journal.exit:
+                self.exits[local_id(journal.exit.test)] = journal.exit
         return [] if all(journals) else [Fault("a process returned a damaged list of its properties and warnings")]
 
     def properties_of(self, test: str) -> list[tuple[str, object]]:

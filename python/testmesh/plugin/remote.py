@@ -20,7 +20,7 @@ from testmesh.plugin.client import Node
 from testmesh.plugin.command import Command
 from testmesh.plugin.early_failures import EarlyFailures, is_failure
 from testmesh.plugin.evaluation import Evaluation, Results
-from testmesh.plugin.journals import Journals
+from testmesh.plugin.journals import Journals, has_exit
 from testmesh.plugin.layout import PROJECT, Layout
 from testmesh.plugin.ordering import Ordering
 from testmesh.plugin.reports import Translator, add_repeats_to_junit
@@ -96,7 +96,8 @@ class Remote:
         maxfail = 0 if ordering.failed or request.is_plain_run(self.config) else self.config.getoption("maxfail", 0)
         try:
             # Only a process that ends by itself returns files.
-            is_stopped = evaluation.follow(maxfail, self.early, waits or "fetch" in options or "coverage" in options)
+            is_stopped = evaluation.follow(maxfail, self.early, waits or "fetch" in options or "coverage" in options,
+                                           has_exit)
         except KeyboardInterrupt:
             self.summary.notes += self.early.name_running()
             self._end_interrupted()
@@ -147,7 +148,7 @@ class Remote:
         self.summary.details += verdict.details(document)
         repeated = [path for path, module in verdict.modules(document).items() if "passed_in_repeat" in module]
         add_repeats_to_junit(self.config, list(map(self.layout.local_id, repeated)))
-        if verdict.has_breakpoint(tests, self.faults):
+        if verdict.has_breakpoint(tests, self.faults, [exit.reason for exit in self.journals.exits.values()]):
             self.summary.notes.append("a breakpoint() has no terminal on the mesh; to run the tests here, add --pdb "
                                       "or leave out --mesh")
         self.summary.faults += self.faults
@@ -159,10 +160,13 @@ class Remote:
         """Takes the notes, faults, files and coverage data of the last evaluation."""
         config, evaluation = self.config, self.evaluation
         document, options = self.results.document, self.make_options()
+        files = returned.Returned(self.layout, evaluation.fetch_zips(document))
+        damaged = self.journals.read(set(files.versions.get(returned.JOURNAL, ())))
         self._note_results()
+        self.summary.faults += damaged
         if "dist" not in options:
             self.summary.details += evaluation.suggestions(document, self.layout.local_id)
-        self._take_returned(returned.Returned(self.layout, evaluation.fetch_zips(document)), options)
+        self._take_returned(files, options)
         if uncaptured.is_requested(config):
             self.uncaptured = uncaptured.fetch(self.node, evaluation.id, document)
         kilobytes = (self.node.sent + self.node.bytes_received) / 1000
@@ -170,7 +174,6 @@ class Remote:
             f"evaluation {evaluation.id} took {time.monotonic() - self.begin:.1f} s and {kilobytes:.1f} kB")
 
     def _take_returned(self, files: returned.Returned, options: dict[str, Any]) -> None:
-        self.summary.faults += self.journals.read(set(files.versions.get(returned.JOURNAL, ())))
         if returned.ALLURE in options.get("fetch", ()):
             files.move_allure(self.layout.here / self.config.option.allure_report_dir)
         if returned.LOG in options.get("fetch", ()):
@@ -189,6 +192,7 @@ class Remote:
 
     def last_notes(self, outcomes: dict[str, str]) -> list[str]:
         """The notes that depend on the finished report, whose `outcomes` are given by test."""
+        outcomes = outcomes | dict.fromkeys(self.journals.exits, "failed")
         notes = self.early.list_retractions(self.results.tests, outcomes) + self.journals.note_written_files()
         if self.reported and (self.early.was_divided or verdict.was_divided(self.results.document)):
             notes.append("the suite was divided among processes; if a test needs the tests before it, "
@@ -212,14 +216,19 @@ class Remote:
         return reports
 
     def replay(self, record: Record, item: pytest.Item | None = None, reports: list[Any] | None = None) -> None:
-        """Reports one test as if it had just run here. Without `reports`, they are rebuilt from the record."""
+        """Reports one test as if it had just run here, and repeats its pytest.exit(). Without `reports`, they are
+        rebuilt from the record."""
         hook = item.ihook if item else self.config.hook
         self.replayed[record["test"]] += 1
         reports = reports or self._rebuild_reports(record, item)
         location = reports[0].location
         hook.pytest_runtest_logstart(nodeid=record["test"], location=location)
+        exit = self.journals.exits.get(record["test"])
         for report in reports:
-            hook.pytest_runtest_logreport(report=report)
+            if not exit or (exit.has_outcome and report.when != "teardown"):
+                hook.pytest_runtest_logreport(report=report)
+        if exit:
+            raise pytest.exit.Exception(exit.reason, exit.code)
         if is_failure(record):
             self.reported.add(record["test"])
         for warning in self.journals.fill_warnings(record["test"], self.warned.get(record["test"], [])):

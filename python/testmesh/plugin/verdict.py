@@ -91,9 +91,9 @@ def details(document: Record) -> list[str]:
     return [note for note, code in _list_notes(document) if code != "divided"]
 
 
-def has_breakpoint(tests: list[Record], found: list[Fault]) -> bool:
+def has_breakpoint(tests: list[Record], found: list[Fault], exit_reasons: list[str]) -> bool:
     """Whether a test has entered a debugger. On the mesh, a debugger reads the end of its input and quits."""
-    messages = [record.get("message") or "" for record in tests] + [fault.message for fault in found]
+    messages = [record.get("message") or "" for record in tests] + [fault.message for fault in found] + exit_reasons
     return any("BdbQuit" in message or "Quitting debugger" in message for message in messages)
 
 

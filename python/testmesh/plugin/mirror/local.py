@@ -151,7 +151,8 @@ class LocalRunner:
         remote, results = self.remote, [(item, record) for item, record in pairs if record]
         skips = [(item, record) for item, record in results
                  if record["outcome"] == "skipped" and excuse_of(item) != SKIP]
-        may_try = skips and not why_not_local(remote.config) and not remote.is_cut_short and self.has_too_few_failures()
+        goes_on = not remote.is_cut_short and not remote.journals.exits
+        may_try = skips and not why_not_local(remote.config) and goes_on and self.has_too_few_failures()
         for item, record in skips if may_try else ():
             self._follow_sign(item, record)
         for item, record in results:
