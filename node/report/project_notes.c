@@ -51,7 +51,8 @@ static void put_plan_notes(struct notes *self, const struct summary_project *pro
     for (size_t i = 0; i < project->note_count; i++) {
         const char *code = i < project->note_codes.count ? project->note_codes.items[i] : NULL;
         enum message message = message_identify(code, project->notes[i]);
-        if (has_failed || (message != MESSAGE_JOB_STEPS && message != MESSAGE_JOB_SECRETS))
+        if (has_failed || (message != MESSAGE_JOB_STEPS && message != MESSAGE_JOB_SECRETS &&
+                           message != MESSAGE_TEST_RUNNER))
             put_note(self, message, project->notes[i]);
     }
 }

@@ -34,6 +34,7 @@
              "has_fixed_packages": true,    a student cannot add any
              "imports": [str],      of "pinned", for runner/harness/pins.py
              "command": {…},        see describe_tox_run.py
+             "django": {…},         see describe_django_tests.py
              "advice": {…}, "build": {…},   see describe_advice.py and describe_build.py
              "unsupported": {…},    see describe_origins.py
              "inherits_settings": true,     pytest's are above the linked folder
@@ -73,6 +74,7 @@ import json
 import os
 import sys
 
+from describe_django_tests import OwnRunner
 from describe_folder import describe_folder
 from describe_home import describe_upload
 from describe_mirror import describe_mirror
@@ -119,7 +121,8 @@ def describe(root, args=(), formats=None):
     run = dict(found.run, formats=names) if names else found.run
     if asked.paths:  # The plugin's are for --lf, which enters every folder.
         run = dict(run, chosen={"paths": asked.paths, "keeps_folders": asked.has_own_command})
-    return clean(as_json(found._replace(notes=notes + found.notes, run=run)))
+    notes = sorted(notes + found.notes, key=lambda note: not isinstance(note, OwnRunner))
+    return clean(as_json(found._replace(notes=notes, run=run)))
 
 
 def survey(root, question, out, formats):

@@ -4,11 +4,12 @@ import paths. Its test command is never followed; notes say how the run differs 
 import os
 import re
 import shlex
-from typing import Dict, List, NamedTuple, Optional, Sequence, Set, Tuple
+from typing import Any, Dict, List, NamedTuple, Optional, Sequence, Set, Tuple
 
 from describe_caveats import OtherOptions
 from describe_command import (
-    DJANGO_REPORTING, VALUED_DJANGO, Argument, Invocation, read_pytest, split_arguments, split_commands,
+    DJANGO_REPORTING, DJANGO_SELECTING, VALUED_DJANGO, Argument, Invocation, read_pytest, split_arguments,
+    split_commands,
 )
 from describe_job import (
     Command, Installs, Named, Upgrade, find_checkout, find_invocation, is_beside, list_commands, list_named,
@@ -213,7 +214,7 @@ def list_in_effect(project: Project, command: Command, addopts: str, env: Dict[s
             *(("--" + key.replace("_", "-"), re.sub("(?i)^true$", "", str(value))) for key, value in keys.items())}
 
 
-def note_options(project: Project, ci: Ci, addopts: str, env: Dict[str, str]) -> None:
+def note_options(project: Project, ci: Ci, addopts: str, run: Dict[str, Any]) -> None:
     """Quotes the options that all test commands of the job have, and that are not in effect."""
     calls = [(each, call) for each, call in zip(ci.commands, map(find_invocation, ci.commands))
              if call and (not project.above or covers(project, each))]
@@ -225,7 +226,9 @@ def note_options(project: Project, ci: Ci, addopts: str, env: Dict[str, str]) ->
     first, *others = ([Argument("-W", flag[2:], [flag]) for flag in call.flags if flag.startswith("-We")] +
                       read_arguments(command, call) for command, call in calls)
     command, call = calls[0]
-    in_effect = list_in_effect(project, command, addopts, env)
+    in_effect = list_in_effect(project, command, addopts, run["env"])
+    if run.get("django", {}).get("selections"):
+        first = [each for each in first if each.name not in DJANGO_SELECTING]
     words = [word for each in first for word in each.words if (each.name or "--pyargs" in call.words) and
              "$" not in each.name and each[:2] not in in_effect and all(each in other for other in others)]
     if words:

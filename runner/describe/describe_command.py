@@ -29,6 +29,7 @@ REPORTING = re.compile(VALUED_REPORTING + r"|-[vqlx]|--(verbose|quiet|showlocals
                        r"|cov-(append|branch)|no-cov-on-fail|self-contained-html|disable-(pytest-)?warnings)")
 DJANGO_REPORTING = re.compile(r"-[vbt]|--(verbosity|no-?input|failfast|parallel|keepdb|buffer|timing|durations"
                               r"|traceback|(no|force)-color|top-level-directory)")
+DJANGO_SELECTING = ("-p", "--pattern", "--tag", "--exclude-tag")
 
 
 class Invocation(NamedTuple):

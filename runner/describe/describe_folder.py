@@ -9,6 +9,7 @@ from describe_build import choose_tag, find_build, name_versions
 from describe_ci import Ci, find_ci, find_import_path, note_options, note_paths, note_peers, note_script
 from describe_date import find_date, minor_of
 from describe_django import find_django_path, note_steps
+from describe_django_tests import follow_django
 from describe_given import (
     add_displaced, drop_students_lists, find_pinned, follows_given_list, let_given_decide, put_given_first,
 )
@@ -118,6 +119,7 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
         each.source, each.why = project.lender + ": " + each.source, "the nearest list above the folder"
     own = own_dependencies(project)
     run = start_run(project, asked, tox, settings, candidates, ci)
+    follow_django(project, asked, tox, run, candidates)
     packages, is_installed = expand_self_install(project, packages)
     refusal = add_requested(owner, asked, lists.longest_first(), packages) or tox_refusal
 
@@ -167,7 +169,7 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
         note_paths(project, asked, ci, listed, modules)
         note_peers(project, ci, modules)
     if ci and not tox and not asked.has_arguments:
-        note_options(project, ci, settings["addopts"], run["env"])
+        note_options(project, ci, settings["addopts"], run)
     if ci and not asked.has_arguments and not find_file(project):
         note_script(project, ci)
     if asked.is_as_author:

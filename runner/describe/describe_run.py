@@ -24,11 +24,15 @@ COMMAND_FILES = ("tox.ini", "Makefile", "makefile", ".travis.yml", ".gitlab-ci.y
 VERSION = re.compile(r"\d+(\.\d+)*[\w.+-]*$")
 
 
+def list_manage_py(project: Project) -> List[str]:
+    return [path for path in list_sources(project) if path.count("/") < 2 and path.rpartition("/")[2] == "manage.py"]
+
+
 def django_settings(project: Project) -> Optional[str]:
     """Returns the settings module of a Django project, or None. A `manage.py test --settings` in the project's scripts
     or README wins over the default in manage.py."""
-    named = next(filter(None, (DJANGO_SETTINGS.search(project.read(path) or "") for path in list_sources(project)
-                               if path.count("/") < 2 and path.rpartition("/")[2] == "manage.py")), None)
+    texts = (project.read(path) or "" for path in list_manage_py(project))
+    named = next(filter(None, map(DJANGO_SETTINGS.search, texts)), None)
     if named is None:
         return settings_of_tox_script(project) if project.is_as_author else None
     workflows = os.path.join(project.root, ".github", "workflows")
@@ -69,7 +73,7 @@ def manifest_command(project: Project) -> Optional[str]:
     paths = [path for path in list_sources(project) if path.endswith(".py")]
     if not any("ManifestStaticFilesStorage" in (project.read(path) or "") for path in paths if "settings" in path):
         return None
-    return next((path for path in paths if path.count("/") < 2 and path.rpartition("/")[2] == "manage.py"), None)
+    return next(iter(list_manage_py(project)), None)
 
 
 def django_version(project: Project) -> str:

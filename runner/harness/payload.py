@@ -362,6 +362,8 @@ def pose_for(job, root, paths):
         paths = [os.path.relpath(path, folder) for path in paths if path not in home["outside"]]
     arguments = first + hidden + list(job["args"]) + ([] if job["asked"]["is_command"] else paths)
     pose_as_pytest(root, arguments, job["asked"]["directory"] or folder)
+    if "django" in read_run(root):
+        sys.argv[:] = ["manage.py", "test"]
     return arguments
 
 

@@ -22,6 +22,7 @@ from . import cause as causes
 from . import advice, chosen, ending, mismatch, services, warm
 from . import records as r
 from . import repository, sharing, unchecked
+from .installed import read_run
 
 MAJOR = int(pytest.__version__.split(".")[0])
 
@@ -51,6 +52,20 @@ def run(root, arguments, recorder):
         status = code if isinstance(code, int) and 0 < code < 256 else 1
     recorder.finish(status, watcher)
     return status
+
+
+def follow_django(root: str, job: Any) -> list:
+    """Returns the plugins that select the tests of `manage.py test`, unless the request names its own."""
+    if not read_run(root).get("django", {}).get("selections"):
+        return []
+    from . import django_tests
+
+    django_tests.name_modules(list_django_packages(root))
+    return [] if job["asked"]["is_command"] else [django_tests.DjangoTests(root)]
+
+
+def list_django_packages(root: str) -> list:
+    return [os.path.join(root, path) for path in read_run(root).get("django", {}).get("packages", ())]
 
 
 def call_from_main(function, *arguments):
@@ -366,6 +381,7 @@ class Recorder:
         within = chosen.Chosen(root)
         if within.paths:
             self.helpers.append(within)
+        self.helpers += follow_django(root, job)
         if self.is_own and not job["together"]:
             self.helpers.append(sharing.Timer(stream))
         self.slicer = None     # where files may be divided
@@ -811,7 +827,7 @@ class Discoverer:
     which chosen modules no process can import together (`clash`), and what is wrong that no module will tell (`fault`,
     and `goes_on` if pytest runs the other tests all the same)."""
 
-    helpers = hints = ()
+    hints = ()
 
     def __init__(self, stream, root, job):
         self.stream = stream
@@ -819,6 +835,7 @@ class Discoverer:
         self.root = root
         self.asked = job["asked"]
         self.chosen = chosen.Chosen(root)
+        self.helpers = follow_django(root, job)
         self.found = set()
         self.imported = []  # the chosen files that pytest would import
         self.folders = {}  # nodeid -> collector
@@ -885,7 +902,9 @@ class Discoverer:
     def pytest_collection_modifyitems(self, config):
         if ending.threshold_of(config) and self.asked["coverage"] != "data":
             self.report["undivided"] = True
-        clash = _imports_by_file_name(config) and places.find_name_clash(self.root, self.imported)
+        packages = list_django_packages(self.root)
+        unnamed = [path for path in self.imported if not any(places.is_within(path, each) for each in packages)]
+        clash = _imports_by_file_name(config) and places.find_name_clash(self.root, unnamed)
         if clash:
             self.report["clash"] = r.cut(clash, r.MESSAGE_MAX)
         ending.skip_report(config)

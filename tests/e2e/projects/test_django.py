@@ -118,3 +118,59 @@ def test_an_error_at_start_up_shows_only_the_frames_of_the_project(node: Node, t
                             f"http://{node.address}"], text=True, capture_output=True, env=environment(), timeout=60,
                            check=False)
     assert "in get_model" in shown.stdout, shown
+
+
+def case(name: str, *methods: str, base: str = "SimpleTestCase") -> str:
+    return f"from django.test import SimpleTestCase, tag\nclass {name}({base}):\n" + \
+        "".join(f"    {method}(self): pass\n" for method in methods)
+
+
+MALL = {
+    "requirements.txt": "Django==4.2.*\n", "manage.py": MANAGE, "shop/__init__.py": "", "blog/__init__.py": "",
+    "shop/settings.py": 'import sys\nassert sys.argv[1] == "test"\nSECRET_KEY = "x"\n',
+    "shop/base.py": case("Shared", "def test_shared") + "class TestMixin:\n    def test_mixed(self): self.id()\n",
+    "shop/tests.py": "from .base import *\n" + case("Cart", "def test_a", '@tag("slow")\n    def test_b',
+                                                    base="TestMixin, SimpleTestCase") +
+                     "Alias = Cart\ndef test_plain(request_of_nobody): pass\n",
+    "shop/check_more.py": case("More", "def test_a"),
+    "blog/tests/__init__.py": case("InPackage", "def test_a"),
+    "blog/tests/test_a.py": "from shop.base import Shared\nfrom shop.tests import Cart\n" + case("Post", "def test_a"),
+    "blog/tests/views_test.py": "raise ValueError\n",
+    # These two are no packages, so only a label reaches them.
+    "news/tests.py": "from . import words\n" + case("News", "def test_a", "def test_b"), "news/words.py": "",
+    "wiki/tests.py": case("Wiki", "def test_a")}
+# Django's own runner reports these numbers.
+COUNTS = {"": 6, "news.tests wiki.tests shop.tests.Cart.test_a": 4, "--pattern 'check_*.py'": 2, "blog.tests": 1,
+          "blog": 6, "shop --exclude-tag slow": 3, "--tag slow": 1, "shop.tests.Cart blog.tests.test_a": 5}
+
+
+def with_command(words: str) -> Dict[str, str]:
+    job = {"steps": [{"run": "python manage.py test " + words}]}
+    return {**MALL, ".github/workflows/ci.yml": json.dumps({"jobs": {"test": job}}, indent=1)}
+
+
+@pytest.mark.parametrize("words, options", [
+    ("", ""), (list(COUNTS)[1], "--dist no"),
+    *(pytest.param(words, options, marks=pytest.mark.soak) for words, options in [
+        ("", "--dist no"), *((words, "") for words in COUNTS if words)])])
+def test_manage_py_test_means_the_tests_of_django(node: Node, tmp_path: pathlib.Path, words: str, options: str) -> None:
+    code, text = run(node, tmp_path, with_command(words), "--json", *options.split())
+    [row] = json.JSONDecoder().raw_decode(text)[0]["projects"].values()
+    assert (code, row["passed"], row.get("caveats") or []) == (0, COUNTS[words], []), text
+
+
+@pytest.mark.soak
+def test_an_old_pytest_finds_the_tests_of_a_package(node: Node, tmp_path: pathlib.Path) -> None:
+    files = {**with_command("blog.tests"), "requirements.txt": "Django==4.2.*\npytest==7.4.*\n"}
+    code, text = run(node, tmp_path, files)
+    assert code == 0 and "blog/tests/__init__.py" in text and "test_a.py" not in text.partition("note")[0], text
+
+
+@pytest.mark.soak
+def test_only_a_red_run_names_its_own_runner(node: Node, tmp_path: pathlib.Path) -> None:
+    files = {**with_command("wiki"), "shop/settings.py": 'TEST_RUNNER = "shop.runner.Runner"\n'}
+    code, text = run(node, tmp_path, files)
+    assert code == 0 and "TEST_RUNNER" not in text, text
+    code, text = run(node, tmp_path, {"wiki/test_b.py": case("Red", "def test_a").replace("pass", "1 / 0")}, "--json")
+    [row] = json.JSONDecoder().raw_decode(text)[0]["projects"].values()
+    assert code == 1 and row["note_codes"][0] == "test-runner" and "shop.runner.Runner" in row["notes"][0], text
