@@ -34,7 +34,7 @@ from describe_setup import find_migration, find_setup
 from describe_simple import count_source_bytes, is_simple
 from describe_tests import explain_no_tests, find_candidates, find_test_files, pytest_settings
 from describe_tox import Tox, find_file, find_tox
-from describe_variables import find_variables
+from describe_variables import find_variables, with_github_variables
 
 
 def has_src_layout(project: Project) -> bool:
@@ -75,6 +75,7 @@ def gather_variables(project: Project, asked: Request, testmesh: Settings, tox: 
         stated = {**stated, **find_import_path(project, ci)}
     # A job that calls tox gives the tests only some of its variables.
     if ci and not tox and (ci.calls_runner or not find_file(project)):
+        ci = ci._replace(job=with_github_variables(project, ci.job))
         job = find_job_variables(project, ci, services, asked, {*for_django, *stated, *testmesh.env},
                                  bool(testmesh.setup) or not asked.lacks_setup)
         stated = {**stated, **job.taken}

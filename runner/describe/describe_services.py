@@ -150,6 +150,7 @@ def list_unstarted(job: Job, values: Dict[str, str], services: Services, request
     """Returns the servers that the job has, or that its variables `values` name, and that will not run."""
     started = {each["name"] for each in services.wanted} - set(request.absent_services)
     images = [service.image for service in job.services]
+    values = {name: value for name, value in values.items() if name != "GITHUB_WORKFLOW"}  # a title, in any words
     if any("sqlite" in value for value in values.values()):  # Templates keep DB_HOST and the like beside it.
         values = {name: value for name, value in values.items() if "://" in value or not OF_DATABASE.search(name)}
     texts = images + ["%s=%s" % row for row in values.items()]
