@@ -75,7 +75,8 @@ static struct recipe_setup choose_setup(const struct setting_value *asked,
     return (struct recipe_setup){
         .commands = {(const char *const *)project_setup->commands, project_setup->count},
         .folder = project_setup->folder,
-        .is_of_tox = project_setup->is_of_tox};
+        .is_of_tox = project_setup->is_of_tox,
+        .is_of_job = project_setup->is_of_job};
 }
 
 static struct recipe_pytest choose_pytest(const struct doc_options *options)

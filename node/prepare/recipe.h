@@ -61,6 +61,7 @@ struct recipe_setup {
     struct doc_words commands;
     const char *folder; /* the working directory, relative to the tree; NULL: its top */
     bool is_of_tox;     /* the commands are tox's `commands_pre` */
+    bool is_of_job;     /* no commands, but the workflow's steps in the project's settings */
 };
 
 struct recipe_pytest {

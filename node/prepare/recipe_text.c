@@ -29,6 +29,8 @@ void recipe_put_line(const struct recipe_text *self, struct buf *out)
         buf_puts(out, "; a build");
     if (self->recipe->setup.commands.count > 0)
         buf_puts(out, "; a set-up step");
+    if (self->recipe->setup.is_of_job)
+        buf_puts(out, "; steps of the workflow");
     if (*services != '\0')
         buf_printf(out, "; %s", services);
     /* A suite that passes here can fail under a bare `pytest`, which has a shorter import path. */
@@ -87,10 +89,12 @@ static void put_other_options(struct doc_options options, struct buf *out)
     put_comment("The request must add what has no key here", buf_str(&text), out);
 }
 
-static void put_setup(const struct recipe *recipe, struct buf *out)
+static void put_setup(const struct recipe *recipe, const json_t *project_ini, struct buf *out)
 {
     const struct recipe_setup *setup = &recipe->setup;
-    if (recipe->tox && setup->commands.count == 0) /* tox's commands may have been turned off */
+    /* The commands of tox or the steps of a workflow may have been turned off. */
+    if (setup->commands.count == 0 && (recipe->tox || recipe->settings[SETTING_SETUP].is_set ||
+                                       json_object_get(project_ini, "setup")))
         put_key("setup", "", out);
     for (size_t i = 0; i < setup->commands.count; i++)
         if (setup->is_of_tox)
@@ -135,7 +139,7 @@ static void put_keys(const struct recipe_text *self, const json_t *project_ini, 
     bool names_services = self->recipe->services.is_requested;
     put_key("python", self->plan->python, out);
     put_key("tox", choices->tox ? choices->tox : "none", out);
-    put_setup(self->recipe, out);
+    put_setup(self->recipe, project_ini, out);
     put_key("services", names_services ? services : json_in_str(project_ini, "services", NULL),
             out);
     put_choice(self->recipe, SETTING_DIST, project_ini, out);

@@ -9,9 +9,11 @@
  * into the unpacked tree, `work->src`. */
 #include "node/prepare/command_job.h"
 
+#include "proto/base/file.h"
 #include "proto/base/mem.h"
 
-#define TITLE "the set-up command"
+#define TITLE       "the set-up command"
+#define FAILED_STEP ".testmesh/failed-step" /* as in commands.py */
 
 static void put_strings(struct json_out *json, const char *name, struct doc_words strings)
 {
@@ -29,6 +31,7 @@ static void put_task(const struct prepare_work *work, struct buf *out)
     json_out_init(&json, out);
     json_out_open_object(&json);
     json_out_key_str(&json, "title", TITLE);
+    json_out_key_bool(&json, "is_of_job", setup->is_of_job);
     put_strings(&json, "commands", setup->commands);
     json_out_key_str(&json, "folder", setup->folder ? setup->folder : "");
     json_out_key_uint(&json, "bytes_max", work->host->config.limits.tmp_bytes);
@@ -43,7 +46,7 @@ static void put_task(const struct prepare_work *work, struct buf *out)
 
 static size_t count(const struct prepare_work *work)
 {
-    return work->self.recipe.setup.commands.count > 0;
+    return work->self.recipe.setup.commands.count > 0 || work->self.recipe.setup.is_of_job;
 }
 
 static char *key(struct prepare_work *work)
@@ -79,6 +82,26 @@ static enum stage_result start(struct prepare_work *work)
     return command_job_start(work, &job);
 }
 
+/* A failed step of a workflow stops nothing. The tree has the note on it, so that a run which
+ * reuses the tree gets the note too. */
+static void note_failed_step(struct prepare_work *work, const char *tree)
+{
+    owned_mem char *path = mem_printf("%s/" FAILED_STEP, tree);
+    owned_buf note = BUF_INIT;
+    struct err ignored = ERR_INIT;
+    if (!work->self.recipe.setup.is_of_job || file_read(path, DOC_TEXT_MAX, &note, &ignored))
+        return;
+    variables_mask(&work->secrets, &note);
+    if (note.len > 0)
+        stage_note_as(work, MESSAGE_JOB_STEPS, mem_strdup(buf_str(&note)));
+}
+
+static bool load(struct prepare_work *work)
+{
+    note_failed_step(work, work->output.path);
+    return true;
+}
+
 /* Links only save disk space, so the tree is also kept if the helper process fails. */
 static enum stage_result link_unchanged_files(struct prepare_work *work)
 {
@@ -97,13 +120,20 @@ static enum stage_result finish(struct prepare_work *work, const struct operatio
     owned_json *report = command_job_finish(work, end->job, TITLE, &result);
     if (!report && result == STAGE_FAILED && work->self.recipe.setup.is_of_tox)
         work->failure.kind = SETUP_TOX_COMMAND;
+    if (!report && result == STAGE_FAILED && work->self.recipe.setup.is_of_job) {
+        stage_note_as(work, MESSAGE_JOB_STEPS, steal_ptr(&work->failure.message));
+        work->failure = (struct prepare_failure){0};
+        return STAGE_DONE;
+    }
     if (!report)
         return result;
+    note_failed_step(work, work->output.fresh);
     return work->base.src ? link_unchanged_files(work) : command_job_keep(work);
 }
 
 const struct stage stage_setup = {.count = count,
                                   .key = key,
+                                  .load = load,
                                   .start = start,
                                   .finish = finish,
                                   .layer = STAGE_AS_TREE,

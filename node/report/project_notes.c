@@ -44,15 +44,17 @@ static void put_date_note(struct notes *self, const struct summary_project *proj
         put_note(self, message, buf_str(&note));
 }
 
-static void put_plan_notes(struct notes *self, const struct summary_project *project)
+/* Writes either the notes on failed steps of a workflow, or all others. */
+static void put_plan_notes(struct notes *self, const struct summary_project *project, bool of_steps)
 {
     bool has_failed = project->fault_count > 0 ||
                       (summary_is_bad(project->outcome) && project->blame != BLAME_CLUSTER);
     for (size_t i = 0; i < project->note_count; i++) {
         const char *code = i < project->note_codes.count ? project->note_codes.items[i] : NULL;
         enum message message = message_identify(code, project->notes[i]);
-        if (has_failed || (message != MESSAGE_JOB_STEPS && message != MESSAGE_JOB_SECRETS &&
-                           message != MESSAGE_TEST_RUNNER))
+        bool needs_failure =
+            of_steps || message == MESSAGE_JOB_SECRETS || message == MESSAGE_TEST_RUNNER;
+        if ((message == MESSAGE_JOB_STEPS) == of_steps && (has_failed || !needs_failure))
             put_note(self, message, project->notes[i]);
     }
 }
@@ -135,10 +137,11 @@ void project_notes_put(const struct view *view, const struct summary_project *pr
     const struct summary *summary = &view->summary;
     struct notes self = {.out = out, .messages = BUF_INIT};
     json_out_key_array(out, "notes");
+    put_plan_notes(&self, project, true);
     if (!view->is_student)
         put_unchecked(&self, summary, project);
     put_date_note(&self, project);
-    put_plan_notes(&self, project);
+    put_plan_notes(&self, project, false);
     put_module_notes(&self, summary, project);
     if (project->repeated)
         put_owned(&self, MESSAGE_NONE, mem_printf("tests ran again because %s", project->repeated));

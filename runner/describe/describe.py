@@ -35,6 +35,7 @@
              "imports": [str],      of "pinned", for runner/harness/pins.py
              "command": {…},        see describe_tox_run.py
              "django": {…},         see describe_django_tests.py
+             "steps": {…},          see describe_steps.py
              "advice": {…}, "build": {…},   see describe_advice.py and describe_build.py
              "unsupported": {…},    see describe_origins.py
              "inherits_settings": true,     pytest's are above the linked folder
@@ -61,6 +62,7 @@
      "questions": [{…}],            still open, see describe_questions.py; until then the rest is provisional
      "tox": str|null,               the environment of tox that the description follows
      "setup": {"commands": [str], "folder": str, "is_of_tox": bool}|null,    see describe_setup.py
+                                    or {"is_of_job": true}, for run["steps"]
      "settings": {…},               of testmesh.ini, see describe_recipe.py
      "refusal": str|null,           why the request cannot be met
      "repair": {"kind": int, "text": str},  see describe_repairs.py; optional

@@ -1,6 +1,6 @@
 """Describes one folder of an upload as a project. The order of the steps is the order of their notes."""
 import os
-from typing import Any, Dict, List, Optional, Sequence
+from typing import Any, Dict, List, Optional, Sequence, Tuple
 
 from describe_above import note_modules_above
 from describe_advice import find_advice
@@ -8,7 +8,7 @@ from describe_backend import find_metadata
 from describe_build import choose_tag, find_build, name_versions
 from describe_ci import Ci, find_ci, find_import_path, note_options, note_paths, note_peers, note_script
 from describe_date import find_date, minor_of
-from describe_django import find_django_path, note_steps
+from describe_django import find_django_path
 from describe_django_tests import follow_django
 from describe_given import (
     add_displaced, drop_students_lists, find_pinned, follows_given_list, let_given_decide, put_given_first,
@@ -32,6 +32,7 @@ from describe_services import Services, find_services, list_startable
 from describe_settings import Settings, read_settings
 from describe_setup import find_migration, find_setup
 from describe_simple import count_source_bytes, is_simple
+from describe_steps import NO_STEPS, Steps
 from describe_tests import explain_no_tests, find_candidates, find_test_files, pytest_settings
 from describe_tox import Tox, find_file, find_tox
 from describe_variables import find_variables, with_github_variables
@@ -69,7 +70,7 @@ def choose_other_pythons(asked: Request, python: PythonChoice, ci: Optional[Ci])
 
 
 def gather_variables(project: Project, asked: Request, testmesh: Settings, tox: Optional[Tox], ci: Optional[Ci],
-                     services: Services, for_django: Dict[str, str]) -> Dict[str, str]:
+                     services: Services, for_django: Dict[str, str]) -> Tuple[Dict[str, str], Steps]:
     stated, job = tox.variables(project, services.env) if tox else services.env, None
     if ci and not tox and "PYTHONPATH" not in testmesh.env:
         stated = {**stated, **find_import_path(project, ci)}
@@ -77,13 +78,15 @@ def gather_variables(project: Project, asked: Request, testmesh: Settings, tox: 
     if ci and not tox and (ci.calls_runner or not find_file(project)):
         ci = ci._replace(job=with_github_variables(project, ci.job))
         job = find_job_variables(project, ci, services, asked, {*for_django, *stated, *testmesh.env},
-                                 bool(testmesh.setup) or not asked.lacks_setup)
+                                 {*services.env, *testmesh.env}, testmesh.setup)
         stated = {**stated, **job.taken}
+    steps = job.steps if job else NO_STEPS
     env = {**for_django, **find_variables(project, stated, testmesh, asked.given, services.stopped,
-                                          tox.passes if tox else None, job.withheld if job else set())}
+                                          tox.passes if tox else None, job.withheld if job else set(),
+                                          steps.writes_dotenv)}
     if job:
         note_missing(project, job, env)
-    return env
+    return env, steps
 
 
 def describe_folder(project: Project, asked: Request, packages: List[Row], are_all: bool,
@@ -127,7 +130,9 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
     services = find_services(project, testmesh.services, asked, [row.head for row in lists.basic.rows])
     if ci and testmesh.services is None and not asked.services:
         check_database(project, ci, asked)
-    run["env"] = gather_variables(project, asked, testmesh, tox, ci, services, run["env"])
+    run["env"], steps = gather_variables(project, asked, testmesh, tox, ci, services, run["env"])
+    if steps.task:
+        run["steps"] = steps.task
     parts = keep_own(owner, lists)
     for part in parts:
         part.path = os.path.normpath(project.lender + part.path)
@@ -190,8 +195,8 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
         is_editable=testmesh.is_editable or is_installed, build=build,
         manage=manifest_command(project) if not tox or tox.leaves_out_collectstatic else None,
         migration=find_migration(project, testmesh, asked.given),
-        setup=find_setup(project, testmesh, asked.given) or (tox.run.setup if tox else None))
-    note_steps(project, asked, ci, source.setup)
+        setup={"is_of_job": True} if steps.task else
+        find_setup(project, testmesh, asked.given) or (tox.run.setup if tox else None))
     return Description(
         source=source, tests=tests, lists=plain, is_locked=bool((lists.full or lists.basic).list_locks()),
         python=python._replace(is_wish=python.is_wish and not (tox and python.version),

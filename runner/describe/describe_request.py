@@ -47,7 +47,7 @@ class Request(NamedTuple):
     has_arguments: bool  # with `is_as_author`: the request has arguments for pytest
     absent_services: List[str]  # with `is_as_author`: those that the evaluation cannot start,
     variables: List[str]        # and the names of the request's variables and secrets
-    lacks_setup: bool    # with `is_as_author`: the request has no set-up command, so a note may suggest one
+    lacks_setup: bool    # with `is_as_author`: the request has no set-up command, so the job's steps may run
     is_date_for_python: bool  # `as_of` chooses only the Python
 
 

@@ -22,6 +22,8 @@ NOTE_NAMES = 10
 EXAMPLES_MAX = 8
 # These variables configure pytest, Python or the sandbox, and are never guessed.
 RESERVED = re.compile(r"PYTEST_|PYTHON|LD_|(PATH|HOME)$")
+# Colours are meant for the job's log, and change the output that tests compare. A node may lack the locale.
+NOT_FROM_JOB = re.compile(r"(%s).*|.*COLORS?|LANG|LC_\w+" % RESERVED.pattern)
 KINDS = r"(?:(tests?|testing|ci)|example|sample|template|dist|default)"
 EXAMPLE = r"(?i)\.?%%s(?:[._-](?:local|dev))?[._-]%s(?:\.txt)?|\.?%s\.%%s" % (KINDS, KINDS)
 CODE_PATH = re.compile(r"(src|app|tests?)/|[^/]+/(__init__|manage|settings)\.py$")
@@ -42,15 +44,16 @@ class Source(NamedTuple):
 
 def find_variables(project: Project, stated: Dict[str, str], own: Settings, is_given: bool,
                    stopped: Sequence[Server], passes: Optional[Callable[[str], bool]],
-                   in_caveat: AbstractSet[str] = frozenset()) -> Dict[str, str]:
+                   in_caveat: AbstractSet[str] = frozenset(), gets_dotenv: bool = False) -> Dict[str, str]:
     """Returns the variables for the tests. The project's [env] (in `own`) wins over the values `stated` by tox and the
     services, and those win over guesses.
 
     `is_given` means that an instructor's tests run. `stopped` are the servers that `services = none` has turned off.
     `passes` says which variables of a CI job reach the tests; None for all. The variables `in_caveat` need no note
-    if they are left out.
+    if they are left out. With `gets_dotenv`, a step of the job writes the file that the examples stand for.
     """
-    sources = [source for source in find_sources(project, passes) if source.values]
+    sources = [source for source in find_sources(project, passes)
+               if source.values and (source.is_job or not gets_dotenv)]
     found = {**class_variables(project, set(stated)), **stated} if is_given else {**stated, **own.env}
     if sources:
         found.update(guess_values(project, sources, set(found), is_given, stopped, in_caveat))

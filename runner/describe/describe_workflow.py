@@ -29,9 +29,8 @@ RUNS_TESTS = re.compile(r"(?<![\w.-])(tox|nox)(?![\w.=<>-])|test[\w-]{0,40}\.(sh
 IN_ENV = re.compile(r"\$\{\{ *env\.(\w+) *\}\}")  # these two refer to a variable
 IN_SHELL = re.compile(r"\$(?:\{(\w+)(?::?-([^$}]*))?[^}]*\}+|(\w*))")
 IN_JOB = re.compile(r"\$\{\{ *((?:matrix|job)\.[\w.'\[\]-]+) *\}\}")
-TO_LATER_STEPS = re.compile(r"""(>>|\| *tee +-a) *["']?\$\{?GITHUB_ENV\}?["']?""")
 SETS_SECRET = re.compile(r"""\b(\w{1,99})=["']?\$\{\{ *secrets\.""")
-ECHO_GROUP = re.compile(r"(?m)^ *\{ *\n((?: *echo .*\n)+) *\} +GITHUB_ENV")
+SEPARATORS = re.compile(r"\n|&&|;")
 UV_PYTHON = re.compile(r"""\buv .*?(?:--python|-p)[ =]["']?(3\.\d[\w.]*|\$\{\{.*?\}\})""")
 UV_SETUP = re.compile(r"\buv (sync|venv|pip) ")
 ON_CHANGES = ("push", "pull_request", "pull_request_target", "merge_group", "workflow_call")
@@ -57,6 +56,8 @@ class Step(NamedTuple):
     script: str
     folder: str  # in which it starts
     condition: str
+    written: str  # `script` before `${{ env.NAME }}` was replaced
+    env: Dict[str, str]  # its own
 
 
 class Job(NamedTuple):
@@ -74,6 +75,9 @@ class Job(NamedTuple):
     secrets: Sequence[str] = ()       # the names of the variables that get a secret
     unknown: Sequence[str] = ()       # of those that are computed, or differ between its test steps
     is_side: bool = False             # it runs on Windows or macOS, or not for a change
+    shared: Dict[str, str] = {}       # the variables of all steps, with their expressions
+    test_at: int = 0                  # the index of its first test step
+    differing: Sequence[str] = ()     # the variables that differ between its test steps
 
     @property
     def pythons(self) -> List[int]:
@@ -166,7 +170,7 @@ class Ranked(NamedTuple):
 
 def rank_script(script: str, knows_nose: bool = True) -> int:
     """Returns 2 for a script that runs Python tests, 1 for a script that probably does, and otherwise 0."""
-    commands = [command for command in re.split(r"\n|&&|;", script.replace("\\\n", " ")) if not NO_RUN.match(command)]
+    commands = [command for command in SEPARATORS.split(script.replace("\\\n", " ")) if not NO_RUN.match(command)]
     if any(map(RUNS_PYTHON_TESTS.search, commands)) or knows_nose and any(map(RUNS_NOSE.search, commands)):
         return 2
     return 1 if any(map(RUNS_TESTS.search, commands)) else 0
@@ -231,19 +235,9 @@ def unify(text: str) -> str:
     return re.sub(r"\$\{\{ *github\.workspace *\}\}", "$GITHUB_WORKSPACE", text)
 
 
-def list_handed_on(steps: Sequence[Step]) -> List[str]:
-    """Returns each NAME=value that the steps certainly write to $GITHUB_ENV."""
-    scripts = (ECHO_GROUP.sub(lambda group: group[1].replace("\n", " GITHUB_ENV\n"),
-                              TO_LATER_STEPS.sub(" GITHUB_ENV", unify(step.script)))
-               for step in steps if not step.condition)
-    return [" ".join(words[1:-1]) for script in scripts for words, is_conditional in split_script(script)
-            if words[0] == "echo" and words[-1] == "GITHUB_ENV" and not is_conditional]
-
-
-def run_assignments(step: Step, env: Dict[str, str], handed_on: List[str]) -> Tuple[Dict[str, str], List[str]]:
-    """Returns the variables that the step's test command gets after the assignments `handed_on`, `export NAME=value`
-    and `NAME=value pytest`, and the folders of its PYTHONPATH. A value that cannot be computed contains "${{", and
-    replaces no other."""
+def run_assignments(step: Step, env: Dict[str, str]) -> Tuple[Dict[str, str], List[str]]:
+    """Returns the variables that the step's test command gets after `export NAME=value` and `NAME=value pytest`, and
+    the folders of its PYTHONPATH. A value that cannot be computed contains "${{", and replaces no other."""
     def expand(text: str) -> str:
         known = {"PYTHONPATH": "", **env, "PWD": os.path.join(WORKSPACE, folder), "GITHUB_WORKSPACE": WORKSPACE}
         return IN_SHELL.sub(lambda name: known.get(name[1] or name[3], name[2] or "${{"), text, 32)
@@ -255,8 +249,7 @@ def run_assignments(step: Step, env: Dict[str, str], handed_on: List[str]) -> Tu
     env, folder, rank = dict(env), ".", rank_script(step.script)
     folder = in_checkout(expand(unify(step.folder)))
     env["PYTHONPATH"] = expand(unify(env.pop("PYTHONPATH", "").replace("${{ env.PYTHONPATH }}", "")))
-    exports = [(["export", each], False) for each in handed_on]
-    for words, is_conditional in [*exports, *split_script(unify(step.script))]:
+    for words, is_conditional in split_script(unify(step.script)):
         is_test = rank_script(" ".join(takewhile(lambda word: word != "export", words))) == rank
         if is_test or words[0] == "export" and not is_conditional:
             for word in takewhile(re.compile(r"\w+=").match, words[words[0] in ("export", "env"):]):
@@ -266,16 +259,6 @@ def run_assignments(step: Step, env: Dict[str, str], handed_on: List[str]) -> Tu
             break
         folder = in_checkout(expand(words[1])) if words[0] == "cd" and words[1:] else folder
     return env, list(map(in_checkout, filter(None, env.pop("PYTHONPATH").split(":"))))
-
-
-def read_variables(levels: Sequence[object], step: Step, before: Sequence[Step],
-                   reads_commands: bool) -> Tuple[Dict[str, str], List[str]]:
-    """Like run_assignments(). `levels` are the `env` mappings around the step, and last its own."""
-    env = {key: value for level in levels for key, value in table(level).items() if isinstance(value, str)}
-    if not reads_commands:
-        return env, []
-    handed_on = [each for each in list_handed_on(before) if each.partition("=")[0] not in table(levels[-1])]
-    return run_assignments(step, env, handed_on)
 
 
 def excludes_changes(condition: str) -> bool:
@@ -297,7 +280,7 @@ def is_side_job(workflow: Dict[str, Any], job: Dict[str, Any]) -> bool:
 
 
 def github_jobs(file: str, workflow: Dict[str, Any], is_as_author: bool) -> Iterator[Ranked]:
-    workflow = expand_variables(workflow, {}) if is_as_author else workflow
+    original, workflow = workflow, expand_variables(workflow, {}) if is_as_author else workflow
     for name, job in table(workflow, "jobs").items():
         job = table(job)
         written = list(map(table, as_list(job.get("steps")))) or [{}]
@@ -306,23 +289,25 @@ def github_jobs(file: str, workflow: Dict[str, Any], is_as_author: bool) -> Iter
                             literal_values(read_env(service, contexts), computed="${{"),
                             strings(table(service).get("ports"))) for host, service in table(job, "services").items()]
         folder = text_of({**table(workflow, "defaults", "run"), **table(job, "defaults", "run")}, "working-directory")
-        steps = [Step(text_of(each, "run"), text_of(each, "working-directory") or folder, text_of(each, "if"))
-                 for each in written]
+        steps = [Step(text_of(each, "run"), text_of(each, "working-directory") or folder, text_of(each, "if"),
+                      text_of(table(raw), "run"), read_env(each, contexts))
+                 for each, raw in zip(written, as_list(table(original, "jobs", name).get("steps")) or [{}])]
         ranks = [rank_script(step.script, is_as_author) for step in steps]
         rank = max(ranks)
         tests = [at for at in range(len(steps)) if ranks[at] == rank][:TEST_STEPS_MAX if rank else 1]
-        around = [read_env(level, contexts) for level in (workflow, job.get("container"), job)]
-        (env, paths), *others = (
-            read_variables([*around, read_env(written[at], contexts)], steps[at], steps[:at], is_as_author)
-            for at in tests)
-        unknown = [key for key, value in env.items()
-                   if "${{" in value or any(other.get(key) != value for other, _ in others)]
+        shared = {key: value for level in (workflow, job.get("container"), job)
+                  for key, value in read_env(level, contexts).items()}
+        (env, paths), *others = (run_assignments(steps[at], {**shared, **steps[at].env}) if is_as_author else
+                                 ({**shared, **steps[at].env}, []) for at in tests)
+        differing = [key for key, value in env.items() if any(other.get(key) != value for other, _ in others)]
+        unknown = [key for key, value in env.items() if "${{" in value or key in differing]
         secrets = [key for key, value in env.items() if re.search(r"\$\{\{ *secrets\.", value)]
-        secrets += [key for step in steps[:tests[0] + 1] for key in SETS_SECRET.findall(step.script) if key in unknown]
+        secrets += [key for step in steps[:tests[0] + 1] for key in SETS_SECRET.findall(step.script)
+                    if key in unknown or key not in env and "GITHUB_ENV" in step.script]
         yield Ranked(rank, Job(
             file, name, literal_values(env, computed="${{"), services, steps, steps[tests[0]].script,
             steps[tests[0]].folder, list_pythons(workflow, job), job.get("continue-on-error") == "true", paths,
-            secrets, unknown, is_side_job(workflow, job)))
+            secrets, unknown, is_side_job(workflow, job), shared, tests[0], differing))
 
 
 def list_pythons(workflow: Dict[str, Any], job: Dict[str, Any]) -> List[str]:

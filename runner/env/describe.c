@@ -130,7 +130,8 @@ static void free_list(struct describe_list *self)
 static struct describe_setup take_setup(const json_t *from)
 {
     struct describe_setup setup = {.folder = dup_or_null(from, "folder"),
-                                   .is_of_tox = json_in_bool(from, "is_of_tox", false)};
+                                   .is_of_tox = json_in_bool(from, "is_of_tox", false),
+                                   .is_of_job = json_in_bool(from, "is_of_job", false)};
     setup.commands =
         take_strings(json_object_get(from, "commands"), SIZE_MAX, SIZE_MAX, false, &setup.count);
     return setup;

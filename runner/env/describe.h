@@ -98,6 +98,7 @@ struct describe_setup {
     size_t count;
     char *folder; /* relative to the tree; or NULL */
     bool is_of_tox;
+    bool is_of_job; /* no commands, but the steps of a workflow, which `run` has */
 };
 
 /* A question to a tool of the project (runner/describe/describe_questions.py). */

@@ -5,6 +5,7 @@ the instructor are stored before they start, so they cannot change those. The in
 absent while they run. The node puts the task into the output folder:
 
     {"title": str, "commands": [str], "folder": str, "bytes_max": int,
+     "is_of_job": bool,                                          the steps of a workflow run instead (steps.py)
      "modules": [str], "files": [str], "has_formats": bool}      of the instructor's tests
 """
 from __future__ import annotations
@@ -23,10 +24,12 @@ from typing import Any, Callable, Iterator
 import describe_places as places
 import describe_skip as skip
 
-from . import hidden, installed, migration, payload, repository
+from . import hidden, installed, migration, payload, repository, steps
 
 TASK = ".testmesh-task"
 RESERVED_FOLDER = ".testmesh"
+FAILED_STEP = "failed-step"  # in RESERVED_FOLDER: the note for the node, or nothing
+REPORT_MAX = 1 << 20  # characters
 DEPTH_MAX = 100  # of nested folders; copying takes two descriptors for each level
 # The longest path of a folder. The node must be able to open each file when it lists the stored tree.
 FOLDER_BYTES_MAX = 2048
@@ -71,14 +74,18 @@ def set_up(root: str, job: dict[str, Any], task: dict[str, Any], record_fd: int)
         copy.folder(top, output, "", lambda path: path in folders or is_protected(path))
         if job["absent"]:
             hidden.remove_tests(root, job["absent"])
-        error = run_in_child(root, task, (output, record_fd))
-        if error:
-            return {"error": error}
+        report = report_from_child(root, task, (output, record_fd), lambda: steps.run(root, settings)) \
+            if task["is_of_job"] else {"error": run_in_child(root, task, (output, record_fd))}
+        if report.get("error"):
+            return {"error": report["error"]}
         copy.folder(top, output, "", lambda path: not is_protected(path))
     if linked:
         with opened(places.find_repository_top(root), os.O_DIRECTORY) as top, \
                 opened(repository.stored_path(linked), os.O_DIRECTORY, output) as stored:
             copy.folder(top, stored, "", lambda path: path != linked)
+    if task["is_of_job"]:
+        settings["env"].update(report["env"])
+        store_note(report["note"], output)
     if settings and not given:
         update_lists(root, settings, list_modules(root) - modules, output)
     return {}
@@ -114,9 +121,25 @@ def overrides(root: str, path: str, given: set[str], folders: set[str]) -> bool:
     return path + ".py" in given and os.path.islink(os.path.join(root, path))
 
 
+def store_note(text: str, output: int) -> None:
+    """The node reads the file, so it replaces any entry of the upload."""
+    with opened(RESERVED_FOLDER, os.O_DIRECTORY, output) as folder:
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(FAILED_STEP, dir_fd=folder)
+        with opened(FAILED_STEP, os.O_WRONLY | os.O_CREAT | os.O_EXCL, folder) as file:
+            os.write(file, text.encode("utf-8", "replace"))
+
+
 def run_in_child(root: str, task: dict[str, Any], private_fds: tuple[int, int]) -> str:
-    """Runs the commands, and returns why one failed, or "". The child closes `private_fds` first, because even setting
-    up the import path may run code of the project, in a .pth file."""
+    """Runs the commands, and returns why one failed, or ""."""
+    return str(report_from_child(root, task, private_fds, lambda: {
+        "error": run_commands(os.path.join(root, task["folder"]), task)})["error"])
+
+
+def report_from_child(root: str, task: dict[str, Any], private_fds: tuple[int, int],
+                      work: Callable[[], dict[str, Any]]) -> dict[str, Any]:
+    """Returns the result of `work`, or {"error": text}. The child closes `private_fds` first, because even setting up
+    the import path may run code of the project, in a .pth file."""
     reader, writer = os.pipe()
     child = os.fork()
     if child == 0:
@@ -125,7 +148,8 @@ def run_in_child(root: str, task: dict[str, Any], private_fds: tuple[int, int]) 
             for fd in private_fds:
                 os.close(fd)
             payload.pose_as_pytest(root, [])
-            os.write(writer, run_commands(os.path.join(root, task["folder"]), task).encode())
+            with open(writer, "w", encoding="utf-8") as file:
+                json.dump(work(), file)
             status = 0
         except Exception:
             traceback.print_exc()
@@ -133,8 +157,11 @@ def run_in_child(root: str, task: dict[str, Any], private_fds: tuple[int, int]) 
             os._exit(status)
     os.close(writer)
     with open(reader, encoding="utf-8", errors="replace") as file:
-        error = file.read(1000)
-    return "%s did not finish" % task["title"] if os.waitpid(child, 0)[1] else error
+        text = file.read(REPORT_MAX)
+    with contextlib.suppress(ValueError):
+        if not os.waitpid(child, 0)[1]:
+            return dict(json.loads(text))
+    return {"error": "%s did not finish" % task["title"]}
 
 
 def run_commands(folder: str, task: dict[str, Any]) -> str:

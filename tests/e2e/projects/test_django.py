@@ -1,7 +1,6 @@
 """Django projects, as they come from a repository."""
 import json
 import pathlib
-import shlex
 import subprocess
 from typing import Dict, Iterator, Tuple
 
@@ -91,22 +90,18 @@ STEPS = [{"run": "python manage.py makemigrations --name 'first_one'\npython man
 JOB = {".github/workflows/ci.yml": json.dumps({"jobs": {"test": {"steps": STEPS}}}, indent=1)}
 
 
-def test_only_a_red_run_without_a_setup_quotes_the_steps_of_its_job(node: Node, tmp_path: pathlib.Path) -> None:
-    code, text = run(node, tmp_path, {**KIOSK, **JOB})
-    assert code == 0 and "--setup" not in text, text
-    code, text = run(node, tmp_path, {"web/papers/migrations/__init__.py": ""})
-    assert code == 1 and "no such table" in text and "--setup" in text, text
-    pasted = shlex.split(text[text.index("--setup"):].partition("\n")[0])
-    code, text = run(node, tmp_path, {}, *pasted)
+def test_the_manage_py_steps_of_the_job_run_unless_there_is_a_setup(node: Node, tmp_path: pathlib.Path) -> None:
+    code, text = run(node, tmp_path, {**KIOSK, **JOB, "web/papers/migrations/__init__.py": ""})
     assert code == 0, text
     code, text = run(node, tmp_path, {}, "--setup", "true")
-    assert code == 1 and "--setup" not in text, text
+    assert code == 1 and "no such table" in text, text
 
 
 def test_the_advice_on_a_date_comes_last(node: Node, tmp_path: pathlib.Path) -> None:
     files = {path: "import os\nos.removed\n" + text if "/tests/" in path else text for path, text in KIOSK.items()}
-    _, text = run(node, tmp_path, {**files, **JOB})
-    assert 0 < text.find("--setup") < text.find("try --as-of"), text
+    failing = {path: text.replace("--name", "--unknown") for path, text in JOB.items()}
+    _, text = run(node, tmp_path, {**files, **failing})
+    assert 0 < text.find("a step of the job") < text.find("try --as-of"), text
 
 
 def test_an_error_at_start_up_shows_only_the_frames_of_the_project(node: Node, tmp_path: pathlib.Path) -> None:

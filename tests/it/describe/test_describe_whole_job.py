@@ -125,16 +125,11 @@ def test_the_python(tmp_path: Path, stated: Any, python: str, tested: list[int] 
 def test_all_literal_variables_count(tmp_path: Path) -> None:
     env = {"KEY": "k", "DB_HOST": "localhost", "UNREAD": "u", "OWN": "job", "ASKED": "job", "TOKEN": "${{ secrets.T }}",
            "FORCE_COLOR": "1", "PY_COLORS": "1", "PYTHONWARNINGS": "error", "SLOW": "1"}
-    writes = ('echo "MODE=$KEY-test" >> $GITHUB_ENV\necho STEP=early >> "${GITHUB_ENV}"\n'
-              'echo "NOW=$(date)" >> $GITHUB_ENV\nif true; then echo A=1 >> $GITHUB_ENV; fi\necho B=1\n'
-              '{\n  echo E=1\n  echo "F=2"\n} >> "$GITHUB_ENV"')
-    found = with_jobs(tmp_path, job(writes, {"if": "x", "run": "echo C=1 >> $GITHUB_ENV"},
-                                    {"run": "pytest", "env": {"STEP": "own"}}, "echo D=1 >> $GITHUB_ENV",
-                                    env=env, **POSTGRES), flags=FLAGS + " --variables=ASKED", files={
+    found = with_jobs(tmp_path, job({"run": "pytest", "env": {"STEP": "own"}}, env=env, **POSTGRES),
+                      flags=FLAGS + " --variables=ASKED", files={
         "testmesh.ini": "[env]\nOWN = ini\n",
         "tests/test_c.py": "import os, pytest\n@pytest.mark.skipif(not os.getenv('SLOW'))\ndef test(): ...\n"})
-    assert variables(found) == {"KEY": "k", "DB_HOST": "localhost", "UNREAD": "u", "OWN": "ini", "MODE": "k-test",
-                                "STEP": "own", "E": "1", "F": "2"}
+    assert variables(found) == {"KEY": "k", "DB_HOST": "localhost", "UNREAD": "u", "OWN": "ini", "STEP": "own"}
     assert "other-variables" not in found["note_codes"]
     assert any(note.startswith("FORCE_COLOR, PYTHONWARNINGS and PY_COLORS are not taken") for note in found["notes"])
 
@@ -189,14 +184,17 @@ def test_without_its_servers_the_job_gives_only_guesses(tmp_path: Path, keys: An
 @pytest.mark.parametrize("step, more, cause", [
     ("psql -c 'CREATE DATABASE a'", {}, "psql"), ("psql -f schema.sql", {}, "psql"), ("psql -c 'select 1'", {}, ""),
     ("python -m http.server &", {}, "background"), ("true &&\ntrue 2>&1", {}, ""),
-    ("mkdir -p data", {"FILE": "data/a.db"}, "folder"), ("mkdir -p reports tests", {"FILE": "tests/a.db"}, ""),
+    ("mkdir -p /absent/data", {"FILE": "/absent/data/a.db"}, "folder"), ("mkdir -p data", {"FILE": "data/a.db"}, ""),
+    ("echo CACHE=redis://localhost >> $GITHUB_ENV", {}, "redis"),
     ("true", {"DB_HOST": "${{ secrets.A }}"}, "secrets DB_HOST")])
 def test_variables_that_may_depend_on_a_step_are_withheld(tmp_path: Path, step: str, more: Any, cause: str) -> None:
     stated = job(step, "pytest", env={"MODE": "test", **more}, **POSTGRES)
     found = with_jobs(tmp_path, stated, flags=FLAGS + " --lacks-setup")
     assert ("MODE" in variables(found)) == (not cause)
     assert not cause or cause in found["notes"][found["note_codes"].index("other-variables")]
-    assert "MODE" in variables(with_jobs(tmp_path, stated, flags=FLAGS + " --variables=DB_HOST"))
+    assert not cause or not found["setup"]
+    given = "CACHE" if "CACHE" in step else "DB_HOST"
+    assert "MODE" in variables(with_jobs(tmp_path, stated, flags=f"{FLAGS} --variables={given}"))
 
 
 def test_a_variable_of_one_test_step_is_not_for_all_tests(tmp_path: Path) -> None:
@@ -210,20 +208,6 @@ def test_a_variable_of_one_test_step_is_not_for_all_tests(tmp_path: Path) -> Non
     (FLAGS + " --tox=none", {"tox.ini": "[testenv]\n"}, "tox")])
 def test_where_the_job_gives_only_guesses(tmp_path: Path, flags: str, files: Any, command: str) -> None:
     assert "MODE" not in variables(with_jobs(tmp_path, job(command, env={"MODE": "a"}), files=files, flags=flags))
-
-
-@pytest.mark.parametrize("step, wanted", [
-    ("cp -f ci/example .env", {"KEY": "job", "MODE": "test"}),
-    ("cd ci && mv example ../.env", {"KEY": "job", "MODE": "test"}),
-    ("cp ci/example .env\nsed -i s/a/b/ .env", {"KEY": "job"}), ("cp ci/example .env; echo A=1 >>.env", {"KEY": "job"}),
-    ("cp ci/example .env\necho MODE=$HOME >> $GITHUB_ENV", {"KEY": "job"}),
-    ({"if": "x", "run": "cp ci/example .env"}, {"KEY": "job"}), ("cp ci/example copy.txt", {"KEY": "job"})])
-def test_a_copied_example_counts(tmp_path: Path, step: Any, wanted: Any) -> None:
-    files = {"ci/example": "KEY=file\nMODE=test\nOWN=file\nWEAK=file\n",
-             "conftest.py": "import os\nos.environ['OWN'] = 'x'\nos.environ.setdefault('WEAK', 'x')\n"}
-    stated = job(step, "pytest", env={"KEY": "job"})
-    assert variables(with_jobs(tmp_path, stated, files=files)) == wanted
-    assert variables(with_jobs(tmp_path, stated, files={"tests/test_c.py": "S(_env_file=None)"})) == {"KEY": "job"}
 
 
 @pytest.mark.parametrize("flags, is_noted", [("", True), ("--variables=KEY", False)])

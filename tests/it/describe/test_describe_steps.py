@@ -1,0 +1,114 @@
+"""The steps of a workflow's test job: which of them the description chooses, and what the harness makes of them."""
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import harness
+import pytest
+from describing import describe
+from plugin_runs import write
+
+pytestmark = pytest.mark.harmless
+
+runner = harness.load("steps")
+
+FLAGS = "3.11 --as-author --lacks-setup"
+TOP = "{testmesh:root}"
+FILES = {"test_a.py": "import os, pytest\n@pytest.mark.skipif(not os.getenv('SLOW'))\ndef test(): os.environ['KEY']\n",
+         ".env.example": "KEY=example\n", "ci.env": "# a comment\nA=1\n", "web/a.txt": "",
+         "manage.py": "import sys\nopen('managed', 'a').write(' '.join(sys.argv[1:]) + ';')\n"}
+
+
+def describe_job(root: Path, *steps: Any, flags: str = FLAGS, files: Any = None, **keys: Any) -> Any:
+    job = {**keys, "steps": [{"run": step} if isinstance(step, str) else step for step in steps]}
+    workflow = json.dumps({"name": "pytest", "jobs": {"a": job}}, indent=1)  # JSON hides the words after a newline
+    write(root, {**FILES, **(files or {}), ".github/workflows/ci.yml": workflow})
+    return describe(str(root), flags.split())
+
+
+def run_job(root: Path, *steps: Any, **keys: Any) -> Any:
+    return runner.run(str(root), describe_job(root, *steps, **keys)["run"])
+
+
+@pytest.mark.parametrize("step, content", [
+    ('echo "a&b;c" \\\n > made', "a&b;c\n"),
+    ("cp ci.env made", "# a comment\nA=1\n"), ("cat > made <<'E'\npip $A\nE", "pip $A\n"),
+    ("pip install a > made\nrm ci.env\ngrep A ci.env | sed s/A/B/ | tee -a made", "B=1\n"),
+    ("python -m venv v && . v/bin/activate\nsource $VENV\nif [ -f ci.env ]; then echo a > made; fi", "a\n"),
+    ("set -eux\nA='b c' B=$(dirname \"x/$A\")\nfor x in 1; do printf \"$A$B$x\" >> made; done", "b cx1"),
+    ("until pg_isready; do sleep 9; done\nwhile read a; do echo $a > made; done < ci.env", "A=1\n"),
+    ("echo a > made\necho $(date) > made\necho b > made", "a\n"),
+    ("echo a > made\ncurl x | tee made\necho b > made", "a\n"),
+    ("echo a > made\necho b | base64 > made\necho b > made", "a\n"),
+    ("echo a > made\nA=$(date)\necho b > made", "a\n"), ("echo a > made; A=$(pwd) rm made; mv made b", "a\n"),
+    ({"run": "echo '${{ env.A }}' $B $CI > ${{ github.workspace }}/made; test -f a.txt", "working-directory": "web",
+      "env": {"A": "a", "B": "b"}}, "a b true\n")])
+def test_only_commands_that_write_run(tmp_path: Path, step: Any, content: str) -> None:
+    assert run_job(tmp_path, step, "pytest\necho late > made", "echo later > made") == {"env": {}, "note": ""}
+    assert (tmp_path / "made").read_text() == content
+
+
+def test_manage_py_runs_with_the_python_of_the_tests(tmp_path: Path) -> None:
+    run_job(tmp_path, "./manage.py a\nuv run --frozen python3 manage.py b 'c'\npython manage.py migrate",
+            "A=1 .venv/bin/python manage.py d\npython manage.py check\ndocker exec w python manage.py e\n"
+            "python -c 'open(\"managed\", \"w\")'\npython manage.py test\npython manage.py f")
+    assert (tmp_path / "managed").read_text() == "a;b c;d;"
+
+
+@pytest.mark.parametrize("steps, env", [
+    (['cat ci.env >> "$GITHUB_ENV"', "echo B=${{ env.A }}$JOB > $GITHUB_ENV", "pytest"], {"A": "1", "B": "1job"}),
+    (["{\necho 'A<<E'\necho 1\necho 2\necho E\n} >> $GITHUB_ENV", "pytest"], {"A": "1\n2"}),
+    (["echo JOB=step | tee -a $GITHUB_ENV; export B=1", "pytest"], {"JOB": "step"}),
+    (["cat ci.env >> $GITHUB_ENV", {"run": "pytest", "env": {"A": "own"}}], {}),
+    (["cat ci.env >> $GITHUB_ENV", "export A=2\nB=$A pytest | tee log\nexport C=1"], {"A": "2", "B": "2"}),
+    (["set -a; source ci.env; set +a; cd web\npip install pytest\nuv run pytest"], {"A": "1"}),
+    (["echo A=$PWD/a >> $GITHUB_ENV; echo PYTHONPATH=web:/usr >> $GITHUB_ENV", "pytest"],
+     {"A": TOP + "/a", "PYTHONPATH": TOP + "/web"}),
+    (["touch a", "cd web\nexport PYTHONPATH=.\npytest"], {"PYTHONPATH": TOP + "/web"}),
+    (["for a in SLOW ASKED PYTHONWARNINGS FORCE_COLOR; do echo $a=1 >> $GITHUB_ENV; done\n"
+      "echo A=$RUNNER_TEMP >> $GITHUB_ENV", "pytest"], {}),
+    (['echo "B=${{ secrets.B }}" >> $GITHUB_ENV\necho A=1 >> $GITHUB_ENV', "C=$B; echo C=$C >> $GITHUB_ENV",
+      "pytest"], {"A": "1"})])
+def test_the_variables_for_the_tests(tmp_path: Path, steps: list[Any], env: dict[str, str]) -> None:
+    found = run_job(tmp_path, *steps, env={"JOB": "job"}, flags=FLAGS + " --variables=ASKED")
+    assert found == {"env": env, "note": ""}
+
+
+def test_a_failed_step_stops_no_other(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    found = run_job(tmp_path, "cp absent a\ntouch b", "touch c", "pytest")
+    assert found["note"].startswith("a step of the job a of .github/workflows/ci.yml failed: `cp absent a` ended with "
+                                    "status 1: cp: ")
+    assert not (tmp_path / "b").exists() and (tmp_path / "c").exists()
+    monkeypatch.setattr(runner, "STEP_SECONDS", 0.2)
+    assert "took more than" in run_job(tmp_path, "while true; do :; done; touch a", "pytest")["note"]
+
+
+@pytest.mark.parametrize("step", [
+    "pip freeze > a.txt", "echo a", "echo a >> $GITHUB_PATH", "echo a >&2", "source .venv/bin/activate",
+    "python manage.py migrate", "python manage.py makemigrations --check", "docker cp a b",
+    "# manage.py is here",
+    {"if": "x", "run": "touch a"}, "touch ${{ matrix.a }}", "echo ${{ secrets.A }} > a", 'echo "${SECRET}" > a',
+    "echo ${{ env.SECRET }} > a"])
+def test_no_set_up_without_a_step_that_can_write(tmp_path: Path, step: Any) -> None:
+    found = describe_job(tmp_path, step, "export A=1\npytest", "touch a", env={"SECRET": "${{ secrets.A }}"})
+    assert not found["setup"] and found["run"]["env"]["A"] == "1"
+
+
+@pytest.mark.parametrize("flags, ini, runs", [
+    (FLAGS, "", True), (FLAGS + " --given", "", False), ("3.11 --lacks-setup", "", False),
+    ("3.11 --as-author", "", False), (FLAGS, "setup = make", False), (FLAGS, "setup =", False)])
+def test_a_set_up_command_replaces_the_steps(tmp_path: Path, flags: str, ini: str, runs: bool) -> None:
+    found = describe_job(tmp_path, "touch a", "pytest", flags=flags, files={"testmesh.ini": ini} if ini else {})
+    assert ("steps" in (found["run"] or {}), found["setup"] == {"is_of_job": True}) == (runs, runs)
+
+
+@pytest.mark.parametrize("steps, is_guessed, runs", [
+    (["cp .env.example .env"], False, True), (["mv .env.example ./.env"], False, True),
+    (['echo "A=$(openssl rand -hex 3)" >> .env'], False, True), (["cp .env.example .env.test"], True, True),
+    (["echo KEY=$(python key.py) > .env"], True, True),
+    (["cp .env.example .env", "sed -i s/example/${{ secrets.KEY }}/ .env"], True, False)])
+def test_a_written_dotenv_replaces_the_guesses(tmp_path: Path, steps: list[str], is_guessed: bool, runs: bool) -> None:
+    found = describe_job(tmp_path, *steps, "pytest")
+    assert ("KEY" in found["run"]["env"], bool(found["setup"])) == (is_guessed, runs)
