@@ -33,7 +33,7 @@
              "keeps_changes": true, the build's changes to the project's files stay
              "has_fixed_packages": true,    a student cannot add any
              "imports": [str],      of "pinned", for runner/harness/pins.py
-             "command": {…},        see describe_tox_run.py
+             "command": {…},        see describe_tox_run.py and describe_ci_options.py
              "django": {…},         see describe_django_tests.py
              "steps": {…},          see describe_steps.py
              "advice": {…}, "build": {…},   see describe_advice.py and describe_build.py

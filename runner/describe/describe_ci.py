@@ -1,5 +1,5 @@
 """Uses the test job of a GitHub workflow, for a project without tox. The job chooses the Python, and adds packages and
-import paths. Its test command is never followed; notes say how the run differs from it.
+import paths. Of its test command only options apply (describe_ci_options.py); notes say how the run differs from it.
 """
 import os
 import re
@@ -210,7 +210,7 @@ def list_in_effect(project: Project, command: Command, addopts: str, env: Dict[s
     file, _, keys = find_pytest_settings(project)
     return {*(each[:2] for each in read_arguments(command, Invocation("pytest", own, []))), ("-c", file or ""),
             *((name, env.get("DJANGO_SETTINGS_MODULE", "")) for name in ("--ds", "--settings")),
-            *(("-W", line) for line in strings(keys.get("filterwarnings"))),
+            *(("-W", line) for line in strings(keys.get("filterwarnings")) + env.get("PYTHONWARNINGS", "").split(",")),
             *(("--" + key.replace("_", "-"), re.sub("(?i)^true$", "", str(value))) for key, value in keys.items())}
 
 

@@ -1,5 +1,6 @@
 """Describes one folder of an upload as a project. The order of the steps is the order of their notes."""
 import os
+import shlex
 from typing import Any, Dict, List, Optional, Sequence, Tuple
 
 from describe_above import note_modules_above
@@ -7,6 +8,7 @@ from describe_advice import find_advice
 from describe_backend import find_metadata
 from describe_build import choose_tag, find_build, name_versions
 from describe_ci import Ci, find_ci, find_import_path, note_options, note_paths, note_peers, note_script
+from describe_ci_options import apply_options, list_applied
 from describe_date import find_date, minor_of
 from describe_django import find_django_path
 from describe_django_tests import follow_django
@@ -133,6 +135,9 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
     run["env"], steps = gather_variables(project, asked, testmesh, tox, ci, services, run["env"])
     if steps.task:
         run["steps"] = steps.task
+    if ci and not tox:
+        apply_options(project, asked, ci, run, settings["addopts"], package_names(lists.longest_first()[0].rows),
+                      candidates, set(testmesh.env))
     parts = keep_own(owner, lists)
     for part in parts:
         part.path = os.path.normpath(project.lender + part.path)
@@ -175,7 +180,7 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
         note_paths(project, asked, ci, listed, modules)
         note_peers(project, ci, modules)
     if ci and not tox and not asked.has_arguments:
-        note_options(project, ci, settings["addopts"], run)
+        note_options(project, ci, settings["addopts"] + "\n" + shlex.join(list_applied(run)), run)
     if ci and not asked.has_arguments and not find_file(project):
         note_script(project, ci)
     if asked.is_as_author:

@@ -145,7 +145,7 @@ def merge_descriptions(project: Project, inner: Description, outer: Description,
 
     run, tests, source = inner.run, inner.tests, inner.source
     outside = [path for path in outer.tests.candidates if not path.startswith(project.folder + "/")]
-    runs_there = bool(inner.tox) or bool(tests.candidates) and \
+    runs_there = bool(inner.tox) or "directory" in run.get("command", {}) or bool(tests.candidates) and \
         (not outer.tests.settings["section"] or outer.run.get("inherits_settings", False)) and \
         not project.exists(project.ancestors[-1] + "conftest.py")
     run["home"] = {"folder": project.folder, "runs_there": runs_there, "outside": outside}

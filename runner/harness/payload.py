@@ -348,23 +348,33 @@ def has_src_layout(src):
 
 
 def pose_for(job, root, paths):
-    """Returns pytest's arguments from tox and the request, followed by `paths` unless the request names paths."""
+    """Returns pytest's arguments from tox or a job and from the request, then `paths` unless the request has paths."""
     import shlex
 
     hidden = shlex.split(os.environ.pop("TESTMESH_PYTEST_ADDOPTS", ""))  # secret options: plugin/addopts.py
-    home, command = find_home(job, root), read_run(root).get("command")
-    folder, first = home.get("folder", ""), []
+    home, command = find_home(job, root), read_run(root).get("command", {})
+    folder, first = home.get("folder", ""), [] if "directory" in command else command.get("options", [])
     if "outside" in job:
         folder, paths = "", paths and (home["outside"] if job["neighbours"] == "all" else modules_of(job))
-    elif command:
+    elif "directory" in command:
         folder, first = follow_command(job, root, command)
     elif home:
         paths = [os.path.relpath(path, folder) for path in paths if path not in home["outside"]]
+    first = list_plugin_options(command) + first
     arguments = first + hidden + list(job["args"]) + ([] if job["asked"]["is_command"] else paths)
     pose_as_pytest(root, arguments, job["asked"]["directory"] or folder)
     if "django" in read_run(root):
         sys.argv[:] = ["manage.py", "test"]
     return arguments
+
+
+def list_plugin_options(command: dict) -> list:
+    """Returns a job's options for the plugins that are installed (describe_ci_options.py)."""
+    if not command.get("plugins"):
+        return []
+    from importlib.metadata import distributions
+
+    return [word for name, words in command["plugins"].items() if any(distributions(name=name)) for word in words]
 
 
 def follow_command(job, root, command):
@@ -405,7 +415,7 @@ def run_module(job, root, stream):
         return given.run(job, root, stream)
     note_outside(job, root)
     recorder = plugin.Recorder(stream, root, job)
-    recorder.picks = recorder.picks or bool(read_run(root).get("command"))
+    recorder.picks = recorder.picks or "directory" in read_run(root).get("command", {})
     arguments = pose_for(job, root, read_run(root).get("tests", []) if recorder.picks else [job["module"]])
     # The project's own -x and --maxfail stop no counting; those of whoever asked come behind.
     return plugin.run(root, ["--maxfail=0"] + arguments, recorder)

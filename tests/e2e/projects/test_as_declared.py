@@ -23,6 +23,9 @@ if None in PYTHONS or gitserver.missing() or not (os.environ.get("TESTMESH_UV") 
 Run = Callable[..., Any]
 PASSES = "def test_it(): pass\n"
 NEEDS_3_12 = {"label.py": "type Label = str\n", "test_a.py": "import label\n" + PASSES, "test_b.py": PASSES}
+WARNS = "import warnings\ndef test_it(): warnings.warn('old')\n"
+SLOW = {"app/tests/conftest.py": "def pytest_addoption(parser): parser.addoption('--slow', action='store_true')\n",
+        "app/tests/test_a.py": "def test_it(request): assert request.config.getoption('--slow')\n"}
 FORBIDDEN = {"requirements.txt": "--extra-index-url https://packages.invalid/simple\nsix\n"}
 
 
@@ -67,6 +70,10 @@ CASES = {
                 "test_a.py": "import pytest\ndef test_it(): assert not pytest.importorskip('six')\n"}, ("3.11", 10)),
     "a list that fails": ({**job("3.11", "pip install -r ci/a.txt && pytest"), "ci/a.txt": "pytest-mock==0.0.0\n",
                            "test_a.py": PASSES}, ("3.11", 20, "changed-requirement")),
+    "options": ({**job("3.11", "pytest -W error -k 'not live' -n 2 --junitxml /a/b.xml"), "test_a.py": WARNS,
+                 "test_b.py": PASSES, "test_live.py": PASSES}, ("3.11", 10)),
+    "options with paths": ({**job("3.11", "pytest --doctest-modules --slow app"), **SLOW, "release.py": "1 / 0",
+                            "app/tax.py": '"""\n>>> 1\n2\n"""'}, ("3.11", 10)),
     "load_tests": ({"test_a.py": "def load_tests(*_): 1 / 0\n" + PASSES}, ("3.11", 20, "uncalled-hook")),
 }
 LINKED = {
@@ -93,6 +100,20 @@ def test_python_mark_and_caveats(run: Run, name: str) -> None:
     assert project["result"] == expected, project["notes"]
 
 
+API = {"api/requirements.txt": "", "api/test_a.py": WARNS, "api/test_b.py": PASSES, "api/test_live.py": PASSES}
+FLAKY = {"test_a.py": "ran = []\ndef test_it():\n    ran.append(1)\n    assert ran[1:]\n"}
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("script, files, expected", [
+    ("pip install pytest-rerunfailures && pytest --reruns 1", FLAKY, (20,)),
+    ("pip install pytest-timeout==0.0.0 && pytest --timeout 9", {"test_a.py": PASSES}, (20, "changed-requirement")),
+    ("cd api && pytest -W error --ignore test_live.py", API, (10,)),
+    ("python -W error -m pytest api -k 'not live'", API, (10,))])
+def test_options_of_plugins_and_in_subfolders(run: Run, script: str, files: Any, expected: Any) -> None:
+    assert run({**job("3.11", script), **files})["result"] == ("3.11", *expected)
+
+
 def test_a_linked_folder_gets_the_services_above(run: Run) -> None:
     project = run({"compose.yml": "services: {cache: {image: redis}}", "hw/test_a.py": PASSES}, "hw")
     assert "../compose.yml" in str(project["notes"])
@@ -104,12 +125,11 @@ def test_a_plain_syntax_error_gets_no_retry_and_no_advice(run: Run) -> None:
 
 
 def test_the_advice_on_options_ends_their_caveat(run: Run) -> None:
-    files = {**job("3.11", "pytest -Werror"), "test_a.py": "import warnings\ndef test_it(): warnings.warn('old')\n"}
+    files = {**job("3.11", "pytest --keep-duplicates"), "test_a.py": "def test_it(): assert 0\n"}
     project = run(files)
-    assert project["result"] == ("3.11", 20, "other-options")
-    on_variables, on_options = project["notes"]
-    assert on_variables.startswith("KEY is from the job test") and "PYTEST_ADDOPTS=-Werror" in on_options
-    assert run(files, variables={"PYTEST_ADDOPTS": "-Werror"})["result"] == ("3.11", 0)
+    assert project["result"] == ("3.11", 0, "other-options")
+    assert "PYTEST_ADDOPTS=--keep-duplicates" in str(project["notes"])
+    assert not run(files, variables={"PYTEST_ADDOPTS": "--keep-duplicates"})["caveats"]
 
 
 def test_the_advice_on_a_failed_rename_cures_it(run: Run) -> None:

@@ -1,6 +1,7 @@
-"""A GitHub workflow adds packages and a Python, and its command is only quoted. tests_require may be out of date."""
+"""A GitHub workflow adds packages, a Python and options; paths are only quoted. tests_require may be out of date."""
 from __future__ import annotations
 
+import shlex
 from pathlib import Path
 from typing import Any
 
@@ -15,6 +16,13 @@ TEST = "import six\ndef test_it(mocker): pass\n"
 FILES = {"tests/test_a.py": TEST, "lab/test_b.py": TEST,
          "pyproject.toml": '[project]\nname = "shop"\nversion = "1"\ndependencies = ["six"]\n'
                            '[project.optional-dependencies]\nfast = ["ujson"]\ntest = ["pytest"]\n'}
+CONFTEST = "def pytest_addoption(parser): parser.addoption('--runslow', action='store_true')\n"
+BOTH = "-m 'not slow' --runslow"
+
+
+def list_arguments(found: dict[str, Any]) -> str:
+    command = (found["run"] or {}).get("command", {})
+    return shlex.join(sum(command.get("plugins", {}).values(), []) + command.get("args", []))
 
 
 def with_job(root: Path, *steps: str, job: str = "", flags: str = FLAGS) -> dict[str, Any]:
@@ -69,20 +77,56 @@ def test_tests_require_is_for_developers_if_another_list_has_pytest(tmp_path: Pa
     assert sorted(longest(describe(str(tmp_path), FLAGS.split()))) == wanted
 
 
-@pytest.mark.parametrize("command, quoted", [
-    ("pytest -m 'not slow' --cov shop -qs", '-m "not slow"'), ("uv run pytest --runslow .", "--runslow"),
-    ("pytest --doctest-modules --doctest-glob '*.md' -v", "--doctest-modules --doctest-glob *.md"),
-    ("python -W error -m pytest --ignore lab", "-Werror --ignore lab"), ("pytest --pyargs shop", "--pyargs shop"),
-    ("python manage.py test --exclude-tag slow -v 2", "--exclude-tag slow"),
-    ("pytest --runslow > log; coverage xml -i", "--runslow"), ("uv run --group pytest --locked pytest", None),
-    ("pytest -m a --asyncio-mode=auto -c pytest.ini && pytest -m b --asyncio-mode=auto -c pytest.ini", None),
-    ("pytest -s --cov-config .coveragerc --strict-markers --timeout 9 -n auto > log 2>&1", None)])
-def test_options_that_are_not_in_effect_are_a_caveat(tmp_path: Path, command: str, quoted: str | None) -> None:
-    write(tmp_path, {"pytest.ini": "[pytest]\naddopts = --strict-markers\n  --timeout=9\nasyncio_mode = auto\n"})
+@pytest.mark.parametrize("command, applied, quoted", [
+    ("pytest -m 'not slow' --cov shop -qs", "-m 'not slow'", None), ("uv run pytest --runslow", "--runslow", None),
+    ("pytest -W error -W ignore::UserWarning", "-W error -W ignore::UserWarning", None),
+    ("pytest --ignore lab -p no:randomly -p absent", "--ignore lab -p no:randomly", "-p absent"),
+    ("pytest --doctest-modules tests lab -v", "--doctest-modules tests lab", None),
+    ("pytest tests --runslow && pytest lab --runslow", "tests --runslow lab", None),
+    ("pytest --doctest-modules --runslow -W error tests", "-W error", "--doctest-modules --runslow"),
+    ("cd tests && pytest --ignore test_a.py -k a", "-k a", "--ignore test_a.py"),
+    ("pytest --cov --cov-fail-under=90 -n 2 -x --junitxml /a/b.xml -W error", "-W error", "--cov-fail-under=90"),
+    ("pip install pytest-rerunfailures; pytest --reruns 2", "--reruns 2", None),
+    ("pytest --reruns 2 -c absent.ini", "", "--reruns 2 -c absent.ini"),
+    ("pip install pytest-split; pytest --splits 2 --group 1", "", "--splits 2 --group 1"),
+    ("pytest -m ${{ matrix.kind }}", "", "-m …"), ("make test; pytest -m smoke", "", "-m smoke"),
+    ("pytest -W error lab; pytest -W error -W ignore tests", "", "-W error"),
+    ("pytest --pyargs shop", "", "--pyargs shop"), ("python manage.py test -k a --pdb -v 2", "", "-k a --pdb"),
+    ("pytest --other > log; coverage xml -i", "", "--other"), ("uv run --group pytest --locked pytest", "", None),
+    ("pytest -m a --asyncio-mode=auto -c pytest.ini && pytest -m b --asyncio-mode=auto -c pytest.ini", "", None),
+    ("pytest -s --cov-config .coveragerc --strict-markers --timeout 9 -n auto > log 2>&1", "", None)])
+def test_options_apply_or_are_a_caveat(tmp_path: Path, command: str, applied: str, quoted: str | None) -> None:
+    write(tmp_path, {"pytest.ini": "[pytest]\naddopts = --strict-markers\n  --timeout=9\nasyncio_mode = auto\n"
+                                   "filterwarnings = ignore::UserWarning\n", "conftest.py": CONFTEST})
     found = with_job(tmp_path, "run: " + command)
-    assert [(code, note.split("`")[1]) for code, note in zip(found["note_codes"], found["notes"])] == (
+    assert list_arguments(found) == applied and not (applied and found["simple"])
+    assert [(code, note.split("`")[1]) for code, note in zip(found["note_codes"], found["notes"]) if code] == (
         [("other-options", quoted)] if quoted else [])
-    assert not with_job(tmp_path, "run: " + command, flags=FLAGS + " --has-arguments")["notes"]
+    found = with_job(tmp_path, "run: " + command, flags=FLAGS + " --has-arguments")
+    assert list_arguments(found) == applied and not any(found["note_codes"])
+
+
+@pytest.mark.parametrize("job, other, flags, applied", [
+    ("", "{run: pytest -m slow}", FLAGS, "--runslow"), ("", "{run: pytest -m 'not slow'}", FLAGS, BOTH),
+    ("env: {KEY: '${{ secrets.KEY }}'}", "", FLAGS, "-m 'not slow'"),
+    ("env: {KEY: '${{ secrets.KEY }}'}", "", FLAGS + " --variables=KEY", BOTH),
+    ("env: {MODE: 'mongodb://db'}", "", FLAGS, "-m 'not slow'"),
+    ("services: {s3: {image: minio}}", "", FLAGS, "-m 'not slow'"),
+    ("", "", FLAGS + " --given", ""), ("", "", FLAGS + " --own-command", ""), ("", "", "3.11", "")])
+def test_where_options_do_not_apply(tmp_path: Path, job: str, other: str, flags: str, applied: str) -> None:
+    write(tmp_path, {"conftest.py": CONFTEST + "import os\nos.getenv('MODE', 'a')\n",
+                     ".github/workflows/other.yml": "jobs: {other: {steps: [%s]}}" % other})
+    assert list_arguments(with_job(tmp_path, "run: pytest " + BOTH, job=f"    {job}\n", flags=flags)) == applied
+
+
+@pytest.mark.parametrize("command, name, value", [
+    ("python -W error -W ignore::UserWarning -m pytest", "PYTHONWARNINGS", "error,ignore::UserWarning"),
+    ("pip install pytest-django; pytest --ds=shop.ci", "DJANGO_SETTINGS_MODULE", "shop.ci")])
+def test_some_options_become_variables(tmp_path: Path, command: str, name: str, value: str) -> None:
+    found = with_job(tmp_path, "run: " + command)
+    assert found["run"]["env"] == {name: value} and not any(found["note_codes"])
+    write(tmp_path, {"testmesh.ini": f"[env]\n{name} = own\n"})
+    assert with_job(tmp_path, "run: " + command)["run"]["env"] == {name: "own"}
 
 
 @pytest.mark.parametrize("versions, more, wanted, has_caveat", [

@@ -102,9 +102,9 @@ def test_the_import_path(tmp_path: Path, job: str, step: str, folders: str) -> N
 
 
 @pytest.mark.parametrize("command", ["pytest -q", "make test"])
-def test_options_in_a_variable_are_quoted_and_not_applied(tmp_path: Path, command: str) -> None:
+def test_options_in_a_variable_apply(tmp_path: Path, command: str) -> None:
     found = with_job(tmp_path, command, job="env: {PYTEST_ADDOPTS: -W error --color=yes}")
-    assert "without `-W error` of the job" in found["notes"][found["note_codes"].index("other-options")]
+    assert found["run"]["command"]["args"] == ["-W", "error"] and not any(found["note_codes"])
     assert "PYTEST_ADDOPTS" not in str(found["run"])
 
 
