@@ -44,17 +44,18 @@ static void put_date_note(struct notes *self, const struct summary_project *proj
         put_note(self, message, buf_str(&note));
 }
 
-/* Writes either the notes on failed steps of a workflow, or all others. */
-static void put_plan_notes(struct notes *self, const struct summary_project *project, bool of_steps)
+/* Writes the notes with the code `leading`, or for MESSAGE_NONE those that do not lead the list. */
+static void put_plan_notes(struct notes *self, const struct summary_project *project,
+                           enum message leading)
 {
     bool has_failed = project->fault_count > 0 ||
                       (summary_is_bad(project->outcome) && project->blame != BLAME_CLUSTER);
     for (size_t i = 0; i < project->note_count; i++) {
         const char *code = i < project->note_codes.count ? project->note_codes.items[i] : NULL;
         enum message message = message_identify(code, project->notes[i]);
-        bool needs_failure =
-            of_steps || message == MESSAGE_JOB_SECRETS || message == MESSAGE_TEST_RUNNER;
-        if ((message == MESSAGE_JOB_STEPS) == of_steps && (has_failed || !needs_failure))
+        bool leads = message == MESSAGE_JOB_STEPS || message == MESSAGE_TEST_RUNNER;
+        bool needs_failure = leads || message == MESSAGE_JOB_SECRETS;
+        if ((leads ? message : MESSAGE_NONE) == leading && (has_failed || !needs_failure))
             put_note(self, message, project->notes[i]);
     }
 }
@@ -137,11 +138,12 @@ void project_notes_put(const struct view *view, const struct summary_project *pr
     const struct summary *summary = &view->summary;
     struct notes self = {.out = out, .messages = BUF_INIT};
     json_out_key_array(out, "notes");
-    put_plan_notes(&self, project, true);
+    put_plan_notes(&self, project, MESSAGE_JOB_STEPS);
+    put_plan_notes(&self, project, MESSAGE_TEST_RUNNER);
     if (!view->is_student)
         put_unchecked(&self, summary, project);
     put_date_note(&self, project);
-    put_plan_notes(&self, project, false);
+    put_plan_notes(&self, project, MESSAGE_NONE);
     put_module_notes(&self, summary, project);
     if (project->repeated)
         put_owned(&self, MESSAGE_NONE, mem_printf("tests ran again because %s", project->repeated));

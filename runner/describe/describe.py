@@ -36,6 +36,7 @@
              "command": {…},        see describe_tox_run.py and describe_ci_options.py
              "django": {…},         see describe_django_tests.py
              "steps": {…},          see describe_steps.py
+             "copies": [str],       tests that those steps have copied; runner/harness/commands.py adds this
              "advice": {…}, "build": {…},   see describe_advice.py and describe_build.py
              "unsupported": {…},    see describe_origins.py
              "inherits_settings": true,     pytest's are above the linked folder

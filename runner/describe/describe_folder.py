@@ -34,7 +34,7 @@ from describe_services import Services, find_services, list_startable
 from describe_settings import Settings, read_settings
 from describe_setup import find_migration, find_setup
 from describe_simple import count_source_bytes, is_simple
-from describe_steps import NO_STEPS, Steps
+from describe_steps import Steps
 from describe_tests import explain_no_tests, find_candidates, find_test_files, pytest_settings
 from describe_tox import Tox, find_file, find_tox
 from describe_variables import find_variables, with_github_variables
@@ -82,10 +82,10 @@ def gather_variables(project: Project, asked: Request, testmesh: Settings, tox: 
         job = find_job_variables(project, ci, services, asked, {*for_django, *stated, *testmesh.env},
                                  {*services.env, *testmesh.env}, testmesh.setup)
         stated = {**stated, **job.taken}
-    steps = job.steps if job else NO_STEPS
+    steps = job.steps if job else Steps()
     env = {**for_django, **find_variables(project, stated, testmesh, asked.given, services.stopped,
                                           tox.passes if tox else None, job.withheld if job else set(),
-                                          steps.writes_dotenv)}
+                                          steps.written)}
     if job:
         note_missing(project, job, env)
     return env, steps

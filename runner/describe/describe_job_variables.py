@@ -16,7 +16,7 @@ from describe_places import is_within
 from describe_project import Project, abbreviate_list
 from describe_request import Request
 from describe_services import OF_DATABASE, Services, list_unstarted
-from describe_steps import HANDS_ON, NO_STEPS, Steps, find_steps
+from describe_steps import Steps, find_steps
 from describe_variables import NOT_FROM_JOB, keep_valid, note_names, read_code, set_by_project
 
 PREPARES = {"creates its database with psql": re.compile(r"\bcreatedb |\bpsql .{0,300}((?i:create) |-f |< ?\w)"),
@@ -33,7 +33,7 @@ class JobVariables(NamedTuple):
     withheld: Set[str]  # that the code reads
     obstacle: str       # why they are withheld
     secrets: Set[str]   # that the code needs
-    steps: Steps = NO_STEPS
+    steps: Steps = Steps()
 
 
 def find_needed_step(project: Project, ci: Ci, values: Dict[str, str]) -> str:
@@ -54,21 +54,16 @@ def find_job_variables(project: Project, ci: Ci, services: Services, asked: Requ
     title, known = "the job %s of %s" % (ci.job.name, ci.job.file), known | set(asked.variables)
     stated = keep_valid(project, ci.job.env)
     ignored = {name for name in set(stated) - known if NOT_FROM_JOB.fullmatch(name) or name in ci.job.unknown}
-    note_names(project, ignored, "{names} not taken from %s; to set a value, use %s" % (
-        title, project.remedy("[env] in testmesh.ini", "--env")))
     values = {name: value for name, value in stated.items() if name not in known and name not in ignored}
     secrets = set(ci.job.secrets) - known
     secrets -= set_by_project(project, read_code(project)) if secrets else set()
-    # The steps may name a server that does not run, and must then not run either.
-    named = {**values, **{name: value for step in ci.job.steps[:ci.job.test_at] if not step.condition
-                          for name, value in HANDS_ON.findall(step.script) if name not in known and "${{" not in value}}
-    uses = find_uses(read_code(project), set(named) | secrets) if named or secrets else {}
-    values, named = ({name: each[name] for name in each if uses.get(name) != SWITCH} for each in (values, named))
+    uses = find_uses(read_code(project), set(values) | secrets) if values or secrets else {}
+    values = {name: value for name, value in values.items() if uses.get(name) != SWITCH}
     needed = {name for name in secrets if uses.get(name) == NEEDED}
 
-    unstarted = list_unstarted(ci.job, named, services, asked)
+    unstarted = list_unstarted(ci.job, values, services, asked)
     of_database = sorted(filter(OF_DATABASE.search, secrets & set(uses)))
-    step = "" if setup or not asked.lacks_setup else find_needed_step(project, ci, named)
+    step = "" if setup or not asked.lacks_setup else find_needed_step(project, ci, values)
     if unstarted:
         obstacle = "these servers are not started: " + ", ".join(unstarted)
     elif of_database:
@@ -76,11 +71,16 @@ def find_job_variables(project: Project, ci: Ci, services: Services, asked: Requ
     elif step:
         obstacle = "the job %s; a --setup can stand for that step" % step
     else:
-        note_names(project, values, "{names} from " + title)
-        runs_steps = setup is None and asked.lacks_setup
-        return JobVariables(title, values, set(), "", needed,
-                            find_steps(project, ci, title, fixed | set(asked.variables)) if runs_steps else NO_STEPS)
-    return JobVariables(title, {}, set(named) & set(uses), obstacle, needed)
+        obstacle = ""
+    runs_steps = not obstacle and setup is None and asked.lacks_setup
+    steps = find_steps(project, ci, title, known, fixed | set(asked.variables)) if runs_steps else Steps()
+    computed = {name for name in steps.written.names if not re.fullmatch(steps.task["ignored"], name)}
+    note_names(project, ignored - computed, "{names} not taken from %s; to set a value, use %s" % (
+        title, project.remedy("[env] in testmesh.ini", "--env")))
+    if obstacle:
+        return JobVariables(title, {}, set(values) & set(uses), obstacle, needed)
+    note_names(project, values, "{names} from " + title)
+    return JobVariables(title, values, set(), "", needed, steps)
 
 
 def note_missing(project: Project, job: JobVariables, env: Dict[str, str]) -> None:
@@ -89,6 +89,9 @@ def note_missing(project: Project, job: JobVariables, env: Dict[str, str]) -> No
     if withheld:
         project.note(OtherVariables("the tests run without %s of %s, because %s" % (
             ", ".join(withheld), job.title, job.obstacle)))
+    if job.steps.missing:
+        project.note(OtherVariables("the tests run without the settings in %s, which %s reads but the upload lacks; "
+                                    "--include sends such a file" % (abbreviate_list(job.steps.missing), job.title)))
     if secrets:
         project.note(JobSecrets("the code needs secrets of %s; set them in your shell, and add %s" % (
             job.title, " ".join("--env " + name for name in secrets))))

@@ -15,6 +15,7 @@ import re
 import shlex
 from typing import Any, Dict, List, NamedTuple, Optional
 
+from describe_dotenv import NAMES_MAX, VALUE_MAX
 from describe_request import Request
 from describe_command import Argument, Invocation, TestCommand, read_django, read_pytest
 from describe_local import source_roots
@@ -22,8 +23,6 @@ from describe_project import TOP, Project, table
 from describe_reader import mask_credentials
 from describe_run import DJANGO_SETTINGS
 from describe_tests import split_setting
-from describe_variables import NAMES_MAX
-from describe_workflow import VALUE_MAX
 
 ROOT = "{tox:root}"
 TOX_FOLDER = re.compile(r"\{tox:(bin|site|work)\}")

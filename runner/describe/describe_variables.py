@@ -9,15 +9,15 @@ import re
 from typing import AbstractSet, Callable, Dict, Iterable, List, NamedTuple, Optional, Sequence, Set
 
 from describe_above import read_imported
+from describe_dotenv import NAMES_MAX, VALUE_MAX, parse_dotenv
 from describe_environ import TESTED, DEFAULT, NEEDED, SWITCH, Code, find_uses
 from describe_project import Project, read_once, strings, table
 from describe_servers import Server
 from describe_settings import Settings
 from describe_switches import find_switches
 from describe_tests import CONFIG_FILES, find_pytest_settings, list_sources
-from describe_workflow import VALUE_MAX, Job, find_test_jobs, load_yaml, text_of
+from describe_workflow import Job, find_test_jobs, load_yaml, text_of
 
-NAMES_MAX = 300  # variables that are read from one source
 NOTE_NAMES = 10
 EXAMPLES_MAX = 8
 # These variables configure pytest, Python or the sandbox, and are never guessed.
@@ -27,10 +27,6 @@ NOT_FROM_JOB = re.compile(r"(%s).*|.*COLORS?|LANG|LC_\w+" % RESERVED.pattern)
 KINDS = r"(?:(tests?|testing|ci)|example|sample|template|dist|default)"
 EXAMPLE = r"(?i)\.?%%s(?:[._-](?:local|dev))?[._-]%s(?:\.txt)?|\.?%s\.%%s" % (KINDS, KINDS)
 CODE_PATH = re.compile(r"(src|app|tests?)/|[^/]+/(__init__|manage|settings)\.py$")
-ROW = re.compile(r"""(?m)^[ \t]*(?:export[ \t]+)?([A-Za-z_][A-Za-z0-9_]*)[ \t]*="""
-                 r"""(?:[ \t]*"((?:\\.|[^"\\]){0,%d})"|[ \t]*'([^']{0,%d})'|(.*))""" % (VALUE_MAX, VALUE_MAX))
-ESCAPES = {"n": "\n", "t": "\t", '"': '"', "\\": "\\"}
-REFERENCE = re.compile(r"\$\{(\w+)(?::?-([^{}]*))?\}")
 # Names of .env files that count as loaded if the code mentions them.
 LOADED = re.compile(r"(?i)(?!.*(example|sample|template))(\.env([._-].*)?|.*\.env)")
 
@@ -42,21 +38,27 @@ class Source(NamedTuple):
     values: Dict[str, str]
 
 
+class Written(NamedTuple):
+    """What the steps of the main job leave for the tests (describe_steps.py)."""
+    names: AbstractSet[str] = frozenset()    # the variables that they set, also in .env files
+    unknown: AbstractSet[str] = frozenset()  # the variables that the job has, but whose values are unknown here
+    dotenvs: Dict[str, str] = {}             # the paths of the .env files, each with the file that it is a copy of
+
+
 def find_variables(project: Project, stated: Dict[str, str], own: Settings, is_given: bool,
                    stopped: Sequence[Server], passes: Optional[Callable[[str], bool]],
-                   in_caveat: AbstractSet[str] = frozenset(), gets_dotenv: bool = False) -> Dict[str, str]:
+                   in_caveat: AbstractSet[str], written: Written) -> Dict[str, str]:
     """Returns the variables for the tests. The project's [env] (in `own`) wins over the values `stated` by tox and the
     services, and those win over guesses.
 
     `is_given` means that an instructor's tests run. `stopped` are the servers that `services = none` has turned off.
     `passes` says which variables of a CI job reach the tests; None for all. The variables `in_caveat` need no note
-    if they are left out. With `gets_dotenv`, a step of the job writes the file that the examples stand for.
+    if they are left out. Nothing that is `written` is guessed.
     """
-    sources = [source for source in find_sources(project, passes)
-               if source.values and (source.is_job or not gets_dotenv)]
+    sources = [source for source in find_sources(project, passes, written) if source.values]
     found = {**class_variables(project, set(stated)), **stated} if is_given else {**stated, **own.env}
     if sources:
-        found.update(guess_values(project, sources, set(found), is_given, stopped, in_caveat))
+        found.update(guess_values(project, sources, {*found, *written.names}, is_given, stopped, in_caveat))
     return found
 
 
@@ -126,13 +128,16 @@ def python_texts(project: Project, end: str = ".py") -> List[str]:
                     if path.endswith(end)]
 
 
-def find_sources(project: Project, passes: Optional[Callable[[str], bool]]) -> List[Source]:
+def find_sources(project: Project, passes: Optional[Callable[[str], bool]], written: Written) -> List[Source]:
     """Returns the sources in the order of precedence. Jobs with services come first, since those services are
-    started."""
+    started. A .env that a step writes replaces its examples, except for the variables with unknown values."""
     jobs = sorted(find_test_jobs(project), key=lambda job: not job.services)
     sources = [Source("the job %s of %s" % (job.name, job.file), True,
                       {name: job.env[name] for name in filter(passes, job.env)}) for job in jobs]
-    sources += [Source(name, False, read_dotenv(project, name)) for name in example_files(project)]
+    for name in dict.fromkeys([*written.dotenvs.values(), *example_files(project)]):
+        is_replaced = name in written.dotenvs.values() or os.path.join(os.path.dirname(name), ".env") in written.dotenvs
+        sources.append(Source(name, False, {key: value for key, value in read_dotenv(project, name).items()
+                                            if not is_replaced or key in written.unknown}))
     return [source._replace(values=keep_valid(project, source.values)) for source in sources]
 
 
@@ -170,18 +175,7 @@ def list_examples(project: Project, path: str) -> List[str]:
 
 
 def read_dotenv(project: Project, name: str) -> Dict[str, str]:
-    """Returns the variables of an .env file, as python-dotenv reads them in an empty environment."""
-    values: Dict[str, str] = {}
-    for row in ROW.finditer((project.read(name) or "") if project.exists(name) else ""):
-        key, double, single, plain = row.groups()
-        if double is not None:
-            text = re.sub(r"\\(.)", lambda match: ESCAPES.get(match[1], match[0]), double)
-        else:
-            text = single if single is not None else re.split(r"\s#", plain)[0].strip()
-        text = REFERENCE.sub(lambda match: values.get(match[1], match[2] or ""), text, 32)
-        if len(text) <= VALUE_MAX and len(values) <= NAMES_MAX:
-            values[key] = text
-    return values
+    return parse_dotenv((project.read(name) or "") if project.exists(name) else "")
 
 
 def set_by_project(project: Project, code: Code) -> Set[str]:

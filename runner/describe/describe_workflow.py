@@ -9,6 +9,7 @@ from itertools import islice, product, takewhile
 from typing import Any, Dict, Iterator, List, NamedTuple, Optional, Sequence, Tuple
 
 from describe_command import split_script
+from describe_dotenv import VALUE_MAX
 from describe_project import INPUT_ERRORS, Project, read_once, strings, table
 
 YAML_MAX = 128 << 10  # characters
@@ -16,7 +17,6 @@ NODES_MAX = 50000  # with aliases expanded
 DEPTH_MAX = 40
 TEST_STEPS_MAX = 8  # of one job, whose variables are compared
 CELLS_MAX = 256  # of a matrix, as on GitHub
-VALUE_MAX = 8192  # characters of a variable
 WORKFLOWS = ".github/workflows"
 GITLAB = ".gitlab-ci.yml"
 NULLS = {"~": "", "null": ""}
@@ -29,8 +29,9 @@ RUNS_TESTS = re.compile(r"(?<![\w.-])(tox|nox)(?![\w.=<>-])|test[\w-]{0,40}\.(sh
 IN_ENV = re.compile(r"\$\{\{ *env\.(\w+) *\}\}")  # these two refer to a variable
 IN_SHELL = re.compile(r"\$(?:\{(\w+)(?::?-([^$}]*))?[^}]*\}+|(\w*))")
 IN_JOB = re.compile(r"\$\{\{ *((?:matrix|job)\.[\w.'\[\]-]+) *\}\}")
+TO_LATER_STEPS = re.compile(r"""(>>|\| *tee +-a) *["']?\$\{?GITHUB_ENV\}?["']?""")
 SETS_SECRET = re.compile(r"""\b(\w{1,99})=["']?\$\{\{ *secrets\.""")
-SEPARATORS = re.compile(r"\n|&&|;")
+ECHO_GROUP = re.compile(r"(?m)^ *\{ *\n((?: *echo .*\n)+) *\} +GITHUB_ENV")
 UV_PYTHON = re.compile(r"""\buv .*?(?:--python|-p)[ =]["']?(3\.\d[\w.]*|\$\{\{.*?\}\})""")
 UV_SETUP = re.compile(r"\buv (sync|venv|pip) ")
 ON_CHANGES = ("push", "pull_request", "pull_request_target", "merge_group", "workflow_call")
@@ -41,7 +42,8 @@ SIDE_EVENT = re.compile(r"""github\.event_name==E|E==github\.event_name|contains
 PYTHON_IMAGE = re.compile(r"(?:.*/)?python:(.+)")
 WORKSPACE = "${{ github.workspace }}"
 # Commands that may mention a test tool without running it.
-NO_RUN = re.compile(r"\s*(#|echo\b)|.*\b(install|add)\s")
+NO_RUN = re.compile(r"\s*(#|echo\b)|.*\b(install|add)\s|.*\s--version\s*($|\|)"
+                    r"|.*\b(which|command -v|show|grep( -\w+)*) +.?py\.?test")
 
 
 class Service(NamedTuple):
@@ -170,7 +172,7 @@ class Ranked(NamedTuple):
 
 def rank_script(script: str, knows_nose: bool = True) -> int:
     """Returns 2 for a script that runs Python tests, 1 for a script that probably does, and otherwise 0."""
-    commands = [command for command in SEPARATORS.split(script.replace("\\\n", " ")) if not NO_RUN.match(command)]
+    commands = [command for command in re.split(r"\n|&&|;", script.replace("\\\n", " ")) if not NO_RUN.match(command)]
     if any(map(RUNS_PYTHON_TESTS.search, commands)) or knows_nose and any(map(RUNS_NOSE.search, commands)):
         return 2
     return 1 if any(map(RUNS_TESTS.search, commands)) else 0
@@ -235,9 +237,19 @@ def unify(text: str) -> str:
     return re.sub(r"\$\{\{ *github\.workspace *\}\}", "$GITHUB_WORKSPACE", text)
 
 
-def run_assignments(step: Step, env: Dict[str, str]) -> Tuple[Dict[str, str], List[str]]:
-    """Returns the variables that the step's test command gets after `export NAME=value` and `NAME=value pytest`, and
-    the folders of its PYTHONPATH. A value that cannot be computed contains "${{", and replaces no other."""
+def list_handed_on(steps: Sequence[Step]) -> List[str]:
+    """Returns each NAME=value that the steps certainly write to $GITHUB_ENV. These count even if no step runs."""
+    scripts = (ECHO_GROUP.sub(lambda group: group[1].replace("\n", " GITHUB_ENV\n"),
+                              TO_LATER_STEPS.sub(" GITHUB_ENV", unify(step.script)))
+               for step in steps if not step.condition)
+    return [" ".join(words[1:-1]) for script in scripts for words, is_conditional in split_script(script)
+            if words[0] == "echo" and words[-1] == "GITHUB_ENV" and not is_conditional]
+
+
+def run_assignments(step: Step, env: Dict[str, str], handed_on: List[str]) -> Tuple[Dict[str, str], List[str]]:
+    """Returns the variables that the step's test command gets after the assignments `handed_on`, `export NAME=value`
+    and `NAME=value pytest`, and the folders of its PYTHONPATH. A value that cannot be computed contains "${{", and
+    replaces no other."""
     def expand(text: str) -> str:
         known = {"PYTHONPATH": "", **env, "PWD": os.path.join(WORKSPACE, folder), "GITHUB_WORKSPACE": WORKSPACE}
         return IN_SHELL.sub(lambda name: known.get(name[1] or name[3], name[2] or "${{"), text, 32)
@@ -249,7 +261,8 @@ def run_assignments(step: Step, env: Dict[str, str]) -> Tuple[Dict[str, str], Li
     env, folder, rank = dict(env), ".", rank_script(step.script)
     folder = in_checkout(expand(unify(step.folder)))
     env["PYTHONPATH"] = expand(unify(env.pop("PYTHONPATH", "").replace("${{ env.PYTHONPATH }}", "")))
-    for words, is_conditional in split_script(unify(step.script)):
+    exports = [(["export", each], False) for each in handed_on]
+    for words, is_conditional in [*exports, *split_script(unify(step.script))]:
         is_test = rank_script(" ".join(takewhile(lambda word: word != "export", words))) == rank
         if is_test or words[0] == "export" and not is_conditional:
             for word in takewhile(re.compile(r"\w+=").match, words[words[0] in ("export", "env"):]):
@@ -297,13 +310,14 @@ def github_jobs(file: str, workflow: Dict[str, Any], is_as_author: bool) -> Iter
         tests = [at for at in range(len(steps)) if ranks[at] == rank][:TEST_STEPS_MAX if rank else 1]
         shared = {key: value for level in (workflow, job.get("container"), job)
                   for key, value in read_env(level, contexts).items()}
-        (env, paths), *others = (run_assignments(steps[at], {**shared, **steps[at].env}) if is_as_author else
-                                 ({**shared, **steps[at].env}, []) for at in tests)
+        (env, paths), *others = (
+            run_assignments(steps[at], {**shared, **steps[at].env},
+                            [each for each in list_handed_on(steps[:at]) if each.partition("=")[0] not in steps[at].env])
+            if is_as_author else ({**shared, **steps[at].env}, []) for at in tests)
         differing = [key for key, value in env.items() if any(other.get(key) != value for other, _ in others)]
         unknown = [key for key, value in env.items() if "${{" in value or key in differing]
         secrets = [key for key, value in env.items() if re.search(r"\$\{\{ *secrets\.", value)]
-        secrets += [key for step in steps[:tests[0] + 1] for key in SETS_SECRET.findall(step.script)
-                    if key in unknown or key not in env and "GITHUB_ENV" in step.script]
+        secrets += [key for step in steps[:tests[0] + 1] for key in SETS_SECRET.findall(step.script) if key in unknown]
         yield Ranked(rank, Job(
             file, name, literal_values(env, computed="${{"), services, steps, steps[tests[0]].script,
             steps[tests[0]].folder, list_pythons(workflow, job), job.get("continue-on-error") == "true", paths,

@@ -60,7 +60,7 @@ def run(root: str, job: dict[str, Any], record_fd: int) -> dict[str, Any]:
 def set_up(root: str, job: dict[str, Any], task: dict[str, Any], record_fd: int) -> dict[str, Any]:
     output, given = job["output_fd"], list_given(root, task)
     folders = {folder for path in given for folder in folders_above(path)}
-    settings, modules = installed.read_run(root), list_modules(root)
+    settings, before = installed.read_run(root), set(list_files(root, ""))
     reserved = RESERVED_FOLDER + "/", os.path.join(task.get("given_folder", ""), payload.VAULT, "")
 
     def is_protected(path: str) -> bool:
@@ -83,11 +83,14 @@ def set_up(root: str, job: dict[str, Any], task: dict[str, Any], record_fd: int)
         with opened(places.find_repository_top(root), os.O_DIRECTORY) as top, \
                 opened(repository.stored_path(linked), os.O_DIRECTORY, output) as stored:
             copy.folder(top, stored, "", lambda path: path != linked)
+    created = set(list_files(root, "")) - before
     if task["is_of_job"]:
+        settings["copies"] = find_copied_tests(before, created)
+        created = {path for path in created if not any(places.is_within(path, top) for top in settings["copies"])}
         settings["env"].update(report["env"])
         store_note(report["note"], output)
     if settings and not given:
-        update_lists(root, settings, list_modules(root) - modules, output)
+        update_lists(root, settings, {path for path in created if MODULE.fullmatch(os.path.basename(path))}, output)
     return {}
 
 
@@ -182,8 +185,12 @@ def list_files(root: str, top: str) -> Iterator[str]:
         yield from (os.path.relpath(os.path.join(folder, name), root) for name in files)
 
 
-def list_modules(root: str) -> set[str]:
-    return {path for path in list_files(root, "") if MODULE.fullmatch(os.path.basename(path))}
+def find_copied_tests(before: set[str], created: set[str]) -> list[str]:
+    """Returns the new files that have the name of an older test module, or else their outermost new folders."""
+    names = {name for name in map(os.path.basename, before) if MODULE.fullmatch(name) or name == "tests.py"}
+    folders = {folder for path in before for folder in folders_above(path)}
+    return sorted({next((folder for folder in folders_above(path) if folder not in folders), path)
+                   for path in created if os.path.basename(path) in names})
 
 
 def update_lists(root: str, settings: dict[str, Any], created: set[str], output: int) -> None:

@@ -26,7 +26,7 @@ if "_blake2" not in STARTED:
 
 RUNTIME = os.path.dirname(__file__)
 # Files of other folders, which the build copies beside ours (runner/job/CMakeLists.txt), and the plugin's package.
-SHARED = ("_generators", "ask_backend_hooks", "describe_places", "describe_servers", "describe_skip")
+SHARED = ("_generators", "ask_backend_hooks", "describe_dotenv", "describe_places", "describe_servers", "describe_skip")
 SHARED_PACKAGE = "testmesh.plugin.mirror"
 
 package = ModuleType("testmesh_harness")  # its attributes are the modules that have been imported

@@ -361,6 +361,7 @@ def pose_for(job, root, paths):
     elif home:
         paths = [os.path.relpath(path, folder) for path in paths if path not in home["outside"]]
     first = list_plugin_options(command) + first
+    first += ["--ignore=" + os.path.join(root, path) for path in read_run(root).get("copies", ())]
     arguments = first + hidden + list(job["args"]) + ([] if job["asked"]["is_command"] else paths)
     pose_as_pytest(root, arguments, job["asked"]["directory"] or folder)
     if "django" in read_run(root):

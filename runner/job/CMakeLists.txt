@@ -12,7 +12,7 @@ testmesh_room(job
 # The files that runtime.c writes to disk: the harness, the modules that it shares (SHARED in its loader.py), the byte
 # code of these, and describe.zip.
 file(GLOB harness CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/runner/harness/*.py)
-foreach(module ask_backend_hooks describe_places describe_servers describe_skip)
+foreach(module ask_backend_hooks describe_dotenv describe_places describe_servers describe_skip)
     list(APPEND harness ${PROJECT_SOURCE_DIR}/runner/describe/${module}.py)
 endforeach()
 foreach(module excuse identity roles serial) # shared with the plugin

@@ -16,6 +16,7 @@ def test_it():
 FILES = {"test_a.py": TEST, "config.example.py": "", ".env.example": "LIMIT=3\n", "lib/helper.py": "",
          "ci.env": "MODE=ci\n"}
 STEPS = ["pip install absent\ncp config.example.py config.py\ncp .env.example .env", "cp absent b",
+         "mkdir copy; cp test_a.py copy",
          'mkdir logs\necho "LOGS=$PWD/logs" >> $GITHUB_ENV\ncat ci.env >> $GITHUB_ENV',
          "echo PYTHONPATH=lib >> $GITHUB_ENV\nprintf '%s\\n' ${TOKEN:-none} > seen"]
 
@@ -33,7 +34,7 @@ def run(node: Node, steps: list[str], files: dict[str, str], **options: Any) -> 
 
 def test_the_tests_get_files_and_variables_and_the_recipe_repeats_that(node: Node) -> None:
     row = run(node, STEPS, FILES)
-    assert row["nota"] == 20 and "job-steps" not in row.get("note_codes", ()), row
+    assert (row["nota"], row["passed"]) == (20, 1) and "job-steps" not in row.get("note_codes", ()), row
     assert run(node, STEPS, {**FILES, "testmesh.ini": row["recipes"]})["nota"] == 20
 
 

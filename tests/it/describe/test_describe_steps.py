@@ -18,6 +18,7 @@ FLAGS = "3.11 --as-author --lacks-setup"
 TOP = "{testmesh:root}"
 FILES = {"test_a.py": "import os, pytest\n@pytest.mark.skipif(not os.getenv('SLOW'))\ndef test(): os.environ['KEY']\n",
          ".env.example": "KEY=example\n", "ci.env": "# a comment\nA=1\n", "web/a.txt": "",
+         "ci/env.sh": "export B=$(date)\nrm ci.env\nexport A=1\n",
          "manage.py": "import sys\nopen('managed', 'a').write(' '.join(sys.argv[1:]) + ';')\n"}
 
 
@@ -35,19 +36,84 @@ def run_job(root: Path, *steps: Any, **keys: Any) -> Any:
 @pytest.mark.parametrize("step, content", [
     ('echo "a&b;c" \\\n > made', "a&b;c\n"),
     ("cp ci.env made", "# a comment\nA=1\n"), ("cat > made <<'E'\npip $A\nE", "pip $A\n"),
-    ("pip install a > made\nrm ci.env\ngrep A ci.env | sed s/A/B/ | tee -a made", "B=1\n"),
+    ("pip install a > b\nrm ci.env\ngrep A ci.env | sed s/A/B/ | tee -a made", "B=1\n"),
     ("python -m venv v && . v/bin/activate\nsource $VENV\nif [ -f ci.env ]; then echo a > made; fi", "a\n"),
-    ("set -eux\nA='b c' B=$(dirname \"x/$A\")\nfor x in 1; do printf \"$A$B$x\" >> made; done", "b cx1"),
+    ("set -eux\nA='b c'; B=$(dirname \"x/$A\")\nfor x in 1; do printf \"$A$B$x\" >> made; done", "b cx1"),
     ("until pg_isready; do sleep 9; done\nwhile read a; do echo $a > made; done < ci.env", "A=1\n"),
-    ("echo a > made\necho $(date) > made\necho b > made", "a\n"),
-    ("echo a > made\ncurl x | tee made\necho b > made", "a\n"),
-    ("echo a > made\necho b | base64 > made\necho b > made", "a\n"),
-    ("echo a > made\nA=$(date)\necho b > made", "a\n"), ("echo a > made; A=$(pwd) rm made; mv made b", "a\n"),
+    ("echo a > made\necho $(date) >> made\ncurl x | tee -a made\necho b | base64 >> made\necho b >> made", "a\nb\n"),
+    ("A=$(date)\nB=$A\necho $B >> made\necho `date` >> made\necho '$A' >> made", "$A\n"),
+    ("echo ${{ matrix.a }} >> made && echo a >> made\n[[ '${{ matrix.a }}' == a ]] && echo b >> made", "a\n"),
+    ("cat >> made <<E\n$(date)\nE\ncat >> made <<-E\n\t$CI\n\tE", "true\n"),
+    ("if which a; then echo a > made; else exit 1; fi\ncase $CI in\n a|b) ;;\n *) make; echo b > made;;\nesac", "b\n"),
+    ("f() { touch a; }\nf\nA=(a b) # it's\n(cd web; sudo touch made)\npushd web; popd; echo $((1 + 1)) > made", "2\n"),
+    ("echo a > made\ngit clone a b/c\ncd b/c\necho b > made\ncd ../..\ncd $(mktemp -d)\necho c > made", "a\n"),
+    ("source ci/env.sh\necho $A > made", "1\n"),
     ({"run": "echo '${{ env.A }}' $B $CI > ${{ github.workspace }}/made; test -f a.txt", "working-directory": "web",
       "env": {"A": "a", "B": "b"}}, "a b true\n")])
 def test_only_commands_that_write_run(tmp_path: Path, step: Any, content: str) -> None:
     assert run_job(tmp_path, step, "pytest\necho late > made", "echo later > made") == {"env": {}, "note": ""}
-    assert (tmp_path / "made").read_text() == content
+    assert (tmp_path / "made").read_text() == content and (tmp_path / "ci.env").exists() and not (tmp_path / "b").exists()
+
+
+@pytest.mark.parametrize("steps, absent", [
+    (["cp ci.env old\nsed -i s/A/B/ ci.env\npython -m build\nmv old ci.env"], ""),
+    (["sed -i s/A/B/ ci.env", "git checkout ."], ""), (["{ echo a; date; } > ci.env"], ""),
+    (["touch a\nmake\nrm a"], "a"), (["date > a\ncp a b"], "b"), (["mkdir data", "python fetch.py"], "data"),
+    (['echo "V=$(date)" >> $GITHUB_ENV', 'sed -i "s/A/$V/" ci.env'], ""),
+    (["pytest a", "cp .env.example ci.env; touch a"], "a")])
+def test_no_half_of_a_change_is_made(tmp_path: Path, steps: list[str], absent: str) -> None:
+    files = {"test_b.py": "@pytest.mark.skipif(not os.path.isdir('data'))\ndef test(): ...\n"}
+    assert not run_job(tmp_path, "mkdir logs", *steps, "pytest", files=files)["note"] and (tmp_path / "logs").exists()
+    assert (tmp_path / "ci.env").read_text() == FILES["ci.env"] and not (absent and (tmp_path / absent).exists())
+
+
+@pytest.mark.parametrize("line", [
+    "python manage.py a; false", "git init a; cd a", "mkdir /proc/a", 'echo "B=$(python -V)" >> $GITHUB_ENV', "set -eu",
+    "pip install a==${{ matrix.a }}", "curl a | python -", "pytest --version", "pip list | grep -i pytest",
+    "if ! command -v pytest; then exit 1; fi", "echo B=$GITHUB_RUN_NUMBER >> $GITHUB_ENV",
+    "echo B=$(cat absent) >> $GITHUB_ENV; cp absent a"])
+def test_a_command_that_cannot_run_costs_no_other(tmp_path: Path, line: str) -> None:
+    step = line + "\ncat $GITHUB_WORKSPACE/ci.env >> $GITHUB_ENV"
+    assert run_job(tmp_path, step, "pytest")["env"] == {"A": "1"}
+
+
+@pytest.mark.parametrize("steps, files, is_loaded", [
+    (["pipenv run pytest"], {}, True), (["uv run --env-file .env pytest"], {}, True),
+    (["export $(grep -v '^#' .env | xargs)\npytest"], {}, True), (["env $(grep A= .env | xargs) pytest"], {}, True),
+    (["make test"], {"Makefile": "include .env\n"}, True), (["make test"], {"Makefile": ""}, False),
+    (["uv run pytest"], {}, False)])
+def test_a_dotenv_is_loaded_if_the_job_loads_it(tmp_path: Path, steps: list[str], files: Any, is_loaded: bool) -> None:
+    assert run_job(tmp_path, "cp ci.env .env", *steps, files=files)["env"] == ({"A": "1"} if is_loaded else {})
+
+
+def test_a_new_dotenv_between_test_commands_is_written(tmp_path: Path) -> None:
+    run_job(tmp_path, "pytest a", "cp ci.env .env", "pytest b\ncp ci.env .env.late")
+    assert (tmp_path / ".env").exists() and not (tmp_path / ".env.late").exists()
+
+
+def test_copied_tests_are_found() -> None:
+    before = {"tests/test_a.py", "tests/conftest.py", "web/a.txt"}
+    created = {"tmp/tests/test_a.py", "tmp/tests/conftest.py", "web/test_a.py", "new/test_b.py"}
+    assert harness.load("commands").find_copied_tests(before, created) == ["tmp", "web/test_a.py"]
+
+
+@pytest.mark.parametrize("steps, is_noted", [
+    (["cp ci/local_settings.py ."], True), (["cat a.env >> $GITHUB_ENV"], True), (["make", "source .env"], False),
+    (["if [ -f a.env ]; then cp a.env .env; fi"], False), (["cp ci.env a.env", "cp a.env .env"], False)])
+def test_settings_that_the_upload_lacks_are_a_caveat(tmp_path: Path, steps: list[str], is_noted: bool) -> None:
+    assert ("other-variables" in describe_job(tmp_path, *steps, "pytest")["note_codes"]) == is_noted
+
+
+def test_no_note_denies_a_variable_that_a_step_sets(tmp_path: Path) -> None:
+    files = {"app.py": "import os\nif os.getenv('A'): os.environ['A']\n", ".env.example": "A=0\nKEY=a\n"}
+    found = describe_job(tmp_path, "cat ci.env >> $GITHUB_ENV", 'echo "KEY=$(openssl rand -hex 3)" >> $GITHUB_ENV',
+                         "pytest", files=files)
+    assert not [note for note in found["notes"] if "KEY" in note or "A is" in note]
+
+
+def test_literal_values_count_beside_a_set_up_command(tmp_path: Path) -> None:
+    found = describe_job(tmp_path, "echo A=1 >> $GITHUB_ENV", "pytest", flags="3.11 --as-author")
+    assert found["run"]["env"]["A"] == "1" and not found["setup"]
 
 
 def test_manage_py_runs_with_the_python_of_the_tests(tmp_path: Path) -> None:
@@ -76,11 +142,11 @@ def test_the_variables_for_the_tests(tmp_path: Path, steps: list[Any], env: dict
     assert found == {"env": env, "note": ""}
 
 
-def test_a_failed_step_stops_no_other(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    found = run_job(tmp_path, "cp absent a\ntouch b", "touch c", "pytest")
+def test_a_failed_command_stops_no_other(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    found = run_job(tmp_path, "set -e\ncp absent a\ntouch b", "touch c", "pytest")
     assert found["note"].startswith("a step of the job a of .github/workflows/ci.yml failed: `cp absent a` ended with "
                                     "status 1: cp: ")
-    assert not (tmp_path / "b").exists() and (tmp_path / "c").exists()
+    assert (tmp_path / "b").exists() and (tmp_path / "c").exists()
     monkeypatch.setattr(runner, "STEP_SECONDS", 0.2)
     assert "took more than" in run_job(tmp_path, "while true; do :; done; touch a", "pytest")["note"]
 
@@ -106,8 +172,11 @@ def test_a_set_up_command_replaces_the_steps(tmp_path: Path, flags: str, ini: st
 
 @pytest.mark.parametrize("steps, is_guessed, runs", [
     (["cp .env.example .env"], False, True), (["mv .env.example ./.env"], False, True),
-    (['echo "A=$(openssl rand -hex 3)" >> .env'], False, True), (["cp .env.example .env.test"], True, True),
-    (["echo KEY=$(python key.py) > .env"], True, True),
+    (['echo "A=$(openssl rand -hex 3)" >> .env'], False, True), (["cp ci.env .env.test"], True, True),
+    (["echo KEY=$(python key.py) > .env"], True, False), (["mkdir a; envsubst < .env.example > .env"], True, True),
+    (["cp .env.example web/.env"], True, True), (["cp ci.env .env"], False, True), (["touch .env"], True, True),
+    (["cp absent.env .env"], True, False), (["cp ci.env .env; echo KEY=${{ secrets.A }} >> .env"], True, True),
+    (["cp ci.env .env; echo DB_HOST=${{ secrets.A }} >> .env"], True, False),
     (["cp .env.example .env", "sed -i s/example/${{ secrets.KEY }}/ .env"], True, False)])
 def test_a_written_dotenv_replaces_the_guesses(tmp_path: Path, steps: list[str], is_guessed: bool, runs: bool) -> None:
     found = describe_job(tmp_path, *steps, "pytest")

@@ -125,11 +125,16 @@ def test_the_python(tmp_path: Path, stated: Any, python: str, tested: list[int] 
 def test_all_literal_variables_count(tmp_path: Path) -> None:
     env = {"KEY": "k", "DB_HOST": "localhost", "UNREAD": "u", "OWN": "job", "ASKED": "job", "TOKEN": "${{ secrets.T }}",
            "FORCE_COLOR": "1", "PY_COLORS": "1", "PYTHONWARNINGS": "error", "SLOW": "1"}
-    found = with_jobs(tmp_path, job({"run": "pytest", "env": {"STEP": "own"}}, env=env, **POSTGRES),
-                      flags=FLAGS + " --variables=ASKED", files={
+    writes = ('echo "MODE=$KEY-test" >> $GITHUB_ENV\necho STEP=early >> "${GITHUB_ENV}"\n'
+              'echo "NOW=$(date)" >> $GITHUB_ENV\nif true; then echo A=1 >> $GITHUB_ENV; fi\necho B=1\n'
+              '{\n  echo E=1\n  echo "F=2"\n} >> "$GITHUB_ENV"')
+    found = with_jobs(tmp_path, job(writes, {"if": "x", "run": "echo C=1 >> $GITHUB_ENV"},
+                                    {"run": "pytest", "env": {"STEP": "own"}}, "echo D=1 >> $GITHUB_ENV",
+                                    env=env, **POSTGRES), flags=FLAGS + " --variables=ASKED", files={
         "testmesh.ini": "[env]\nOWN = ini\n",
         "tests/test_c.py": "import os, pytest\n@pytest.mark.skipif(not os.getenv('SLOW'))\ndef test(): ...\n"})
-    assert variables(found) == {"KEY": "k", "DB_HOST": "localhost", "UNREAD": "u", "OWN": "ini", "STEP": "own"}
+    assert variables(found) == {"KEY": "k", "DB_HOST": "localhost", "UNREAD": "u", "OWN": "ini", "MODE": "k-test",
+                                "STEP": "own", "E": "1", "F": "2"}
     assert "other-variables" not in found["note_codes"]
     assert any(note.startswith("FORCE_COLOR, PYTHONWARNINGS and PY_COLORS are not taken") for note in found["notes"])
 
