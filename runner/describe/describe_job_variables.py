@@ -74,8 +74,7 @@ def find_job_variables(project: Project, ci: Ci, services: Services, asked: Requ
         obstacle = ""
     runs_steps = not obstacle and setup is None and asked.lacks_setup
     steps = find_steps(project, ci, title, known, fixed | set(asked.variables)) if runs_steps else Steps()
-    computed = {name for name in steps.written.names if not re.fullmatch(steps.task["ignored"], name)}
-    note_names(project, ignored - computed, "{names} not taken from %s; to set a value, use %s" % (
+    note_names(project, ignored - steps.written.names, "{names} not taken from %s; to set a value, use %s" % (
         title, project.remedy("[env] in testmesh.ini", "--env")))
     if obstacle:
         return JobVariables(title, {}, set(values) & set(uses), obstacle, needed)

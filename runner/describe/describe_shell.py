@@ -6,7 +6,7 @@ does not understand.
 import re
 from typing import Iterator, List, Optional, Tuple
 
-DEPTH_MAX = 30
+DEPTH_MAX = 12
 SPACE = re.compile(r"(?:[ \t\r]|\\\n)*(?:#.*)?")
 KEYWORD = re.compile(r"(?:if|while|until|for|case|function|!|\{|\[\[)(?=\s)|\(\(?|[\w-]+ *\(\)")
 LIST_END = re.compile(r"(?:then|elif|else|fi|do|done|esac|\})(?![^\s;&|)<>])|\)|;;&?|;&|\Z")

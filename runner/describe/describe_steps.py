@@ -31,8 +31,8 @@ from describe_workflow import IN_ENV, Step, rank_script
 COMMANDS_MAX = 1000  # that may run in one job
 SOURCES_MAX = 4  # scripts that are read for `source`
 UNKNOWN = "${{}}"
-RUNS = re.compile(r"(\[|test|true|false|:|break|continue|read|declare|unset|cd|pushd|popd|pwd|export|set|echo|printf|cat"
-                  r"|tee|cp|ln|mkdir|touch|chmod|sed|grep|dirname|openssl)( |$)|$|exit( 0)?$|xargs( -\w)*$"
+RUNS = re.compile(r"(\[|test|true|false|:|break|continue|read|declare|unset|cd|pushd|popd|pwd|export|set|echo|printf"
+                  r"|cat|tee|cp|ln|mkdir|touch|chmod|sed|grep|dirname|openssl)( |$)|$|exit( 0)?$|xargs( -\w)*$"
                   r"|mv .*\.env[^ /]*$|(source|\.) (?!.*((?i:activate|venv)|HOME|~/))")
 MANAGES = re.compile(r"((poetry|pipenv|pdm|uv|hatch) run (-\S+ )*)?([\w./-]*python[\d.]* (-\S+ )*)?\S*manage\.py "
                      r"(?!(check|migrate|runserver\w*|test)\b|.* --(check|dry-run)\b)[a-z]")
@@ -42,10 +42,11 @@ ASSIGNMENT = re.compile(r"([A-Za-z_]\w*)\+?=")
 # A last `| tee FILE` writes the same file as a redirection.
 LAST_TEE = re.compile(r"""(?m)(?<!\|)\| *tee +(-a +)?([^\s;&|<>-][^\s;&|<>]*)(?: *> */dev/null)? *$""")
 # Launchers, actions and scripts that put a .env file into the environment.
-LOADS = re.compile(r"\b(pipenv|dotenv|honcho|foreman) .{0,99}\brun\b|direnv exec|(?i:env[-_]?file)\b|uses: .{0,99}dotenv"
-                   r"|dotenv(-load|-plugin|:)|(\binclude|\bsource|\.|\bcat|\bgrep .{0,40}) +\S{0,99}\.env\b")
+LOADS = re.compile(r"\b(pipenv|dotenv|honcho|foreman) .{0,99}\brun\b|direnv exec|(?i:env[-_]?file)\b"
+                   r"|uses: .{0,99}dotenv|dotenv(-load|-plugin|:)"
+                   r"|(\binclude|\bsource|\.|\bcat|\bgrep .{0,40}) +\S{0,99}\.env\b")
 OF_RUNNER = ("CI", "GITHUB_ACTIONS", "GITHUB_WORKSPACE", "GITHUB_ENV", "GITHUB_OUTPUT", "GITHUB_PATH",
-             "GITHUB_STEP_SUMMARY", "RUNNER_OS", "RUNNER_TEMP", "HOME", "PATH", "PWD", "OLDPWD", "PYTHONPATH", "RANDOM")
+             "GITHUB_STEP_SUMMARY", "RUNNER_OS", "HOME", "PATH", "PWD", "OLDPWD", "PYTHONPATH", "RANDOM")
 NOT_FOR_STEPS = re.compile(r"PATH|HOME|PYTHON(PATH|HOME)|LD_\w+")
 GITHUB_ENV = "/GITHUB_ENV"  # stands for that file's path
 
@@ -57,7 +58,7 @@ Redirections = Sequence[Tuple[str, Node]]
 class Steps(NamedTuple):
     task: Dict[str, Any] = {}  # run["steps"]; {} if there is nothing to run
     written: Written = Written()
-    missing: Sequence[str] = ()  # files of settings that the job reads, and that the upload lacks
+    missing: List[str] = []  # files of settings that the job reads, and that the upload lacks
 
 
 def mark_expressions(text: str) -> str:
@@ -175,7 +176,7 @@ class Chooser:
             self.folders.update((path, self.place) for path in edited if program == "mkdir" and not os.path.isdir(path))
             self.known.update((word, True) for word in words[1:] if program == "read")
             loads = program in ("source", ".") or program == "export" and any(word.needs for word in node.words)
-            self.may_have_more |= loads
+            self.may_have_more |= loads and all(is_dotenv(path) or path in self.made for path in read)
             self.has_effect |= loads or bool(MANAGES.match(" ".join(words))) or any(
                 not re.search(r"GITHUB_(PATH|OUTPUT|STEP)|^/dev/\w+$", path) for path in replaced + edited)
             return
@@ -248,7 +249,8 @@ class Chooser:
         if not path or is_dotenv(path) or path in self.made:
             return []
         self.sources += 1
-        text = self.project.read(self.relative(path)) if self.sources <= SOURCES_MAX else ""
+        path = self.relative(path)
+        text = self.project.read(path) if self.sources <= SOURCES_MAX and self.project.exists(path) else ""
         outer, self.is_in_step = (self.script, self.certain, self.is_in_step), False
         text = self.rewrite(text or "")
         self.script, self.certain, self.is_in_step = outer
@@ -335,14 +337,16 @@ def find_steps(project: Project, ci: Ci, title: str, given: Set[str], fixed: Set
     folders = [os.path.normpath(os.path.join(project.root, folder)) for folder in env_folders(project)]
     dotenvs = [path for path in chooser.names if chooser.made.get(path) and chooser.names[path] and
                os.path.dirname(path) in folders]
-    names = {name: is_known for path in [*dotenvs, GITHUB_ENV] for name, is_known in chooser.names.get(path, {}).items()}
-    unknown = {name for each in (names, chooser.exported) for name in each if not each[name]}
-    ignored = [*list_switches(project), *ci.job.differing, *ci.job.secrets]
+    variables = [*(chooser.names.get(path, {}) for path in [*dotenvs, GITHUB_ENV]), chooser.exported]
+    unknown = {name for each in variables for name in each if not each[name]}
+    ignored = "|".join([NOT_FROM_JOB.pattern,
+                        *map(re.escape, [*list_switches(project), *ci.job.differing, *ci.job.secrets])])
+    names = {name for each in variables for name in each if not re.fullmatch(ignored, name)} - unknown
     return Steps({
         "title": title, "checkout": os.path.relpath(chooser.checkout, project.top), "fixed": sorted(fixed),
         "env": keep_known(project, ci.job.shared),
         "steps": [step for at, (step, has_effect) in enumerate(found) if has_effect or at == ci.job.test_at],
         "loaded": [os.path.relpath(path, chooser.checkout) for path in list_loaded(chooser, dotenvs)],
-        "ignored": "|".join([NOT_FROM_JOB.pattern, *map(re.escape, ignored)]),
-    }, Written({*names, *chooser.exported} - unknown - given - set(ci.job.shared), unknown,
+        "ignored": ignored,
+    }, Written(names, unknown,
                {chooser.relative(path): chooser.relative(chooser.copied.get(path, path)) for path in dotenvs}), missing)

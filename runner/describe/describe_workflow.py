@@ -261,7 +261,7 @@ def run_assignments(step: Step, env: Dict[str, str], handed_on: List[str]) -> Tu
     env, folder, rank = dict(env), ".", rank_script(step.script)
     folder = in_checkout(expand(unify(step.folder)))
     env["PYTHONPATH"] = expand(unify(env.pop("PYTHONPATH", "").replace("${{ env.PYTHONPATH }}", "")))
-    exports = [(["export", each], False) for each in handed_on]
+    exports = [(["export", each], False) for each in handed_on if each.partition("=")[0] not in step.env]
     for words, is_conditional in [*exports, *split_script(unify(step.script))]:
         is_test = rank_script(" ".join(takewhile(lambda word: word != "export", words))) == rank
         if is_test or words[0] == "export" and not is_conditional:
@@ -311,8 +311,7 @@ def github_jobs(file: str, workflow: Dict[str, Any], is_as_author: bool) -> Iter
         shared = {key: value for level in (workflow, job.get("container"), job)
                   for key, value in read_env(level, contexts).items()}
         (env, paths), *others = (
-            run_assignments(steps[at], {**shared, **steps[at].env},
-                            [each for each in list_handed_on(steps[:at]) if each.partition("=")[0] not in steps[at].env])
+            run_assignments(steps[at], {**shared, **steps[at].env}, list_handed_on(steps[:at]))
             if is_as_author else ({**shared, **steps[at].env}, []) for at in tests)
         differing = [key for key, value in env.items() if any(other.get(key) != value for other, _ in others)]
         unknown = [key for key, value in env.items() if "${{" in value or key in differing]

@@ -38,7 +38,7 @@ pushd() { _tm_stack+=("$PWD"); cd "$@"; }
 popd() { cd "${_tm_stack[-1]}" && unset '_tm_stack[-1]'; }
 _tm_tests() { [[ -e $_tm_folder/exported ]] || (export -- "$@" _tm_=; /usr/bin/env -0 >"$_tm_folder/exported") || :; }
 _tm_fail() {
-    [[ $2 == 'source "$_tm_folder'* || -e $_tm_folder/command ]] && return
+    [[ -e $_tm_folder/command ]] && return
     printf '%s %s' "$1" "$2" >"$_tm_folder/command"
     cp "$_tm_folder/output" "$_tm_folder/said"
 }
@@ -66,7 +66,7 @@ def run_step(script: str, checkout: str, folder: str, env: dict[str, str]) -> tu
     """Returns how its first command failed, or "", and the variables that a test command in it gets."""
     with tempfile.TemporaryDirectory() as scratch, open(scratch + "/output", "ab") as output:
         with open(scratch + "/script", "w", encoding="utf-8", errors="replace") as file:
-            file.write(script + "\n")
+            file.write(script + "\n:\n")  # A last test that is false is no failure.
         try:
             shell = subprocess.Popen(["bash", "-c", PRELUDE, "bash", scratch, folder or "."], cwd=checkout, env=env,
                                      stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True)
@@ -99,10 +99,11 @@ def run(root: str, settings: dict[str, Any]) -> dict[str, Any]:
     checkout = folder = os.path.normpath(os.path.join(root, task["checkout"]))
     fixed = {name: os.environ[name] for name in task["fixed"] if name in os.environ}
     handed: dict[str, str] = {}
-    found, of_tests = handed, {}
+    of_tests: dict[str, str] = {}
+    found = handed
     with tempfile.TemporaryDirectory() as temp:
         base = {**os.environ, "CI": "true", "GITHUB_ACTIONS": "true", "GITHUB_WORKSPACE": checkout,
-                "RUNNER_OS": "Linux", "RUNNER_TEMP": temp}
+                "RUNNER_OS": "Linux"}
         for number, step in enumerate(task["steps"], 1):
             files = {"GITHUB_" + name: "%s/.%s-%d" % (temp, name, number)
                      for name in ("ENV", "OUTPUT", "PATH", "STEP_SUMMARY")}

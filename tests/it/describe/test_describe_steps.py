@@ -47,12 +47,14 @@ def run_job(root: Path, *steps: Any, **keys: Any) -> Any:
     ("if which a; then echo a > made; else exit 1; fi\ncase $CI in\n a|b) ;;\n *) make; echo b > made;;\nesac", "b\n"),
     ("f() { touch a; }\nf\nA=(a b) # it's\n(cd web; sudo touch made)\npushd web; popd; echo $((1 + 1)) > made", "2\n"),
     ("echo a > made\ngit clone a b/c\ncd b/c\necho b > made\ncd ../..\ncd $(mktemp -d)\necho c > made", "a\n"),
+    ("echo a > made\n[ -f b ] && echo b > made", "a\n"),
     ("source ci/env.sh\necho $A > made", "1\n"),
     ({"run": "echo '${{ env.A }}' $B $CI > ${{ github.workspace }}/made; test -f a.txt", "working-directory": "web",
       "env": {"A": "a", "B": "b"}}, "a b true\n")])
 def test_only_commands_that_write_run(tmp_path: Path, step: Any, content: str) -> None:
     assert run_job(tmp_path, step, "pytest\necho late > made", "echo later > made") == {"env": {}, "note": ""}
-    assert (tmp_path / "made").read_text() == content and (tmp_path / "ci.env").exists() and not (tmp_path / "b").exists()
+    assert (tmp_path / "made").read_text() == content
+    assert (tmp_path / "ci.env").exists() and not (tmp_path / "b").exists()
 
 
 @pytest.mark.parametrize("steps, absent", [
