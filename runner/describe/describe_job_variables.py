@@ -13,7 +13,7 @@ from describe_ci import Ci
 from describe_environ import NEEDED, SWITCH, find_uses
 from describe_job import find_checkout
 from describe_places import is_within
-from describe_project import Project, abbreviate_list
+from describe_project import INCOMPLETE, Project, abbreviate_list
 from describe_request import Request
 from describe_services import OF_DATABASE, Services, list_unstarted
 from describe_steps import Steps, find_steps
@@ -89,8 +89,11 @@ def note_missing(project: Project, job: JobVariables, env: Dict[str, str]) -> No
         project.note(OtherVariables("the tests run without %s of %s, because %s" % (
             ", ".join(withheld), job.title, job.obstacle)))
     if job.steps.missing:
-        project.note(OtherVariables("the tests run without the settings in %s, which %s reads but the upload lacks; "
-                                    "--include sends such a file" % (abbreviate_list(job.steps.missing), job.title)))
+        text = "%s reads %s, which the upload lacks" % (job.title, abbreviate_list(job.steps.missing))
+        if project.is_url:  # An action may make the file.
+            project.note(OtherVariables(text))
+        else:
+            project.repair(INCOMPLETE, text + "; send such a file with --include, or skip the steps with --setup ''")
     if secrets:
         project.note(JobSecrets("the code needs secrets of %s; set them in your shell, and add %s" % (
             job.title, " ".join("--env " + name for name in secrets))))

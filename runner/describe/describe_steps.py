@@ -37,6 +37,7 @@ RUNS = re.compile(r"(\[|test|true|false|:|break|continue|read|declare|unset|cd|p
 MANAGES = re.compile(r"((poetry|pipenv|pdm|uv|hatch) run (-\S+ )*)?([\w./-]*python[\d.]* (-\S+ )*)?\S*manage\.py "
                      r"(?!(check|migrate|runserver\w*|test)\b|.* --(check|dry-run)\b)[a-z]")
 RUNS_SCRIPT = re.compile(r"^make\b|(?<!manage)\.(py|sh)\b")
+SECRET_MODULES = ("local_settings.py", "settings_local.py", "secrets.py")  # as the client knows them
 QUESTION = re.compile(r"(!|\[\[?|test|grep|command|which|type) ")
 ASSIGNMENT = re.compile(r"([A-Za-z_]\w*)\+?=")
 # A last `| tee FILE` writes the same file as a redirection.
@@ -110,6 +111,10 @@ class Chooser:
     def relative(self, path: str) -> str:
         return os.path.relpath(path, self.project.root)
 
+    def is_for_project(self, dotenv: str) -> bool:
+        return any(os.path.normpath(os.path.join(self.project.root, folder)) == os.path.dirname(dotenv)
+                   for folder in env_folders(self.project))
+
     def list_files(self, node: Node, around: Redirections) -> Tuple[List[str], List[str], List[str]]:
         """Returns the paths that a command reads, replaces and edits."""
         program, *words = list(dropwhile("sudo".__eq__, [] if node.kind else list_words(node))) or [""]
@@ -149,7 +154,7 @@ class Chooser:
 
     def is_missing(self, path: str) -> bool:
         """Whether it is a file of settings that neither the upload nor a step has. Clients keep such files back."""
-        return (is_dotenv(path) or path.endswith(".py")) and is_within(path, self.checkout) and \
+        return (is_dotenv(path) or os.path.basename(path) in SECRET_MODULES) and is_within(path, self.checkout) and \
             not re.search(r"[$*?{]", path) and path not in self.made and not os.path.lexists(path) and \
             not any(is_within(path, top) for top in self.made)
 
@@ -180,8 +185,9 @@ class Chooser:
             self.has_effect |= loads or bool(MANAGES.match(" ".join(words))) or any(
                 not re.search(r"GITHUB_(PATH|OUTPUT|STEP)|^/dev/\w+$", path) for path in replaced + edited)
             return
-        if node in self.certain and not any(map(RUNS_SCRIPT.search, self.programs.values())):
-            self.missing += filter(self.is_missing, read)
+        if node in self.certain and not any(map(RUNS_SCRIPT.search, self.programs.values())) and \
+                all(self.is_for_project(path) for path in replaced if is_dotenv(path)):
+            self.missing += [path for path in read if self.is_missing(path) and os.path.basename(path) != ".env"]
         if not RUNS.match(" ".join(words)) and not is_installer(words):
             self.programs[self.place] = " ".join(words)
         self.made.update(dict.fromkeys(set(replaced) - {GITHUB_ENV}, False))
@@ -334,9 +340,8 @@ def find_steps(project: Project, ci: Ci, title: str, given: Set[str], fixed: Set
     missing = sorted({os.path.relpath(path, chooser.checkout) for path in chooser.missing})
     if not any(has_effect for _, has_effect in found):
         return Steps(missing=missing)
-    folders = [os.path.normpath(os.path.join(project.root, folder)) for folder in env_folders(project)]
-    dotenvs = [path for path in chooser.names if chooser.made.get(path) and chooser.names[path] and
-               os.path.dirname(path) in folders]
+    dotenvs = [path for path, names in chooser.names.items()
+               if names and chooser.made.get(path) and chooser.is_for_project(path)]
     variables = [*(chooser.names.get(path, {}) for path in [*dotenvs, GITHUB_ENV]), chooser.exported]
     unknown = {name for each in variables for name in each if not each[name]}
     ignored = "|".join([NOT_FROM_JOB.pattern,

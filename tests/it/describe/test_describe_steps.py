@@ -100,10 +100,13 @@ def test_copied_tests_are_found() -> None:
 
 
 @pytest.mark.parametrize("steps, is_noted", [
-    (["cp ci/local_settings.py ."], True), (["cat a.env >> $GITHUB_ENV"], True), (["make", "source .env"], False),
+    (["cp ci/local_settings.py ."], True), (["cat a.env >> $GITHUB_ENV"], True), (["make", "source a.env"], False),
+    (["source .env"], False), (["cp web/.env.ci web/.env"], False),
     (["if [ -f a.env ]; then cp a.env .env; fi"], False), (["cp ci.env a.env", "cp a.env .env"], False)])
-def test_settings_that_the_upload_lacks_are_a_caveat(tmp_path: Path, steps: list[str], is_noted: bool) -> None:
-    assert ("other-variables" in describe_job(tmp_path, *steps, "pytest")["note_codes"]) == is_noted
+def test_settings_that_the_upload_lacks_are_not_green(tmp_path: Path, steps: list[str], is_noted: bool) -> None:
+    assert bool(describe_job(tmp_path, *steps, "pytest").get("repair")) == is_noted
+    found = describe_job(tmp_path, *steps, "pytest", flags=FLAGS + " --url")
+    assert not found.get("repair") and ("other-variables" in found["note_codes"]) == is_noted
 
 
 def test_no_note_denies_a_variable_that_a_step_sets(tmp_path: Path) -> None:
