@@ -12,6 +12,7 @@ import os
 import re
 from typing import Any, Dict, Iterator, List, Optional, Tuple
 
+from describe_all_jobs import list_test_commands
 from describe_ci import covers, select_main_jobs
 from describe_command import DJANGO_SELECTING, VALUED_DJANGO, Invocation, find_label, split_arguments
 from describe_job import Command, find_invocation, list_commands
@@ -46,11 +47,10 @@ def list_calls(project: Project, modules: List[str]) -> Optional[List[Call]]:
     main = select_main_jobs(project, [pair for pair in jobs if pair[1][-1].rank == 2], modules)
     if not main:
         return list_stated(project)
-    commands = [each for job, commands in jobs if (job, commands) in main or not (job.may_fail or job.is_side)
-                for each in commands if each.rank]
-    calls = [(each, call) for each, call in zip(commands, map(find_invocation, commands)) if call and call.is_django]
-    if not all(each in [command for command, _ in calls] for each in main[0][1] if each.rank == 2):
+    if not all(call and call.is_django for call in (find_invocation(each) for each in main[0][1] if each.rank == 2)):
         return None
+    commands = [each for _, each in list_test_commands(project, main[0][0])]
+    calls = [(each, call) for each, call in zip(commands, map(find_invocation, commands)) if call and call.is_django]
     return calls if len(calls) == len(commands) else []
 
 

@@ -74,8 +74,7 @@ def find_checkout(project: Project, job: Job) -> str:
     return os.path.normpath(os.path.join(project.root, job.file.partition(WORKFLOWS)[0]))
 
 
-def list_commands(project: Project, job: Job) -> List[Command]:
-    """Returns the job's commands, up to and including the last one that runs tests."""
+def list_all_commands(project: Project, job: Job) -> List[Command]:
     def expand(text: str) -> str:
         return re.sub(r"\$\{\{ *github\.workspace *\}\}|\$\{?GITHUB_WORKSPACE\}?", lambda _: top, text)
 
@@ -86,6 +85,12 @@ def list_commands(project: Project, job: Job) -> List[Command]:
             rank = 0 if NO_TEST.search(" ".join(words)) else rank_script(" ".join(words))
             found.append(Command(words, folder, bool(step.condition) or is_in_branch, rank))
             folder = found[-1].locate(words[1]) if words[1:] and words[0] == "cd" else folder
+    return found
+
+
+def list_commands(project: Project, job: Job) -> List[Command]:
+    """Returns the job's commands, up to and including the last one that runs tests."""
+    found = list_all_commands(project, job)
     last = max(reversed(range(len(found))), key=lambda at: found[at].rank, default=0)
     return found[:last + 1]
 

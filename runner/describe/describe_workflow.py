@@ -60,6 +60,7 @@ class Step(NamedTuple):
     condition: str
     written: str  # `script` before `${{ env.NAME }}` was replaced
     env: Dict[str, str]  # its own
+    action: str  # its `uses`
 
 
 class Job(NamedTuple):
@@ -223,13 +224,15 @@ def read_contexts(job: Dict[str, Any]) -> Dict[str, Any]:
 
 
 def read_env(node: object, contexts: Dict[str, Any]) -> Dict[str, str]:
-    """Returns the `env` of a part of a workflow, with the values of the `contexts`."""
+    """Returns the `env` of a part of a workflow, with the values of the `contexts`. PYTEST_ADDOPTS stays computed,
+    since other cells of the matrix may select other tests."""
     def look_up(expression: "re.Match[str]") -> str:
         *path, key = re.findall(r"[\w-]+", expression[1])
         value = table(contexts, *path).get(key)
         return value[:VALUE_MAX + 1] if isinstance(value, str) else expression[0]
 
-    return {name: IN_JOB.sub(look_up, text, 32) for name, text in table(node, "env").items() if isinstance(text, str)}
+    return {name: text if name == "PYTEST_ADDOPTS" else IN_JOB.sub(look_up, text, 32)
+            for name, text in table(node, "env").items() if isinstance(text, str)}
 
 
 def unify(text: str) -> str:
@@ -303,7 +306,7 @@ def github_jobs(file: str, workflow: Dict[str, Any], is_as_author: bool) -> Iter
                             strings(table(service).get("ports"))) for host, service in table(job, "services").items()]
         folder = text_of({**table(workflow, "defaults", "run"), **table(job, "defaults", "run")}, "working-directory")
         steps = [Step(text_of(each, "run"), text_of(each, "working-directory") or folder, text_of(each, "if"),
-                      text_of(table(raw), "run"), read_env(each, contexts))
+                      text_of(table(raw), "run"), read_env(each, contexts), text_of(each, "uses"))
                  for each, raw in zip(written, as_list(table(original, "jobs", name).get("steps")) or [{}])]
         ranks = [rank_script(step.script, is_as_author) for step in steps]
         rank = max(ranks)

@@ -352,7 +352,7 @@ def pose_for(job, root, paths):
     import shlex
 
     hidden = shlex.split(os.environ.pop("TESTMESH_PYTEST_ADDOPTS", ""))  # secret options: plugin/addopts.py
-    home, command = find_home(job, root), read_run(root).get("command", {})
+    home, command = find_home(job, root), {} if "outside" in job else read_run(root).get("command", {})
     folder, first = home.get("folder", ""), [] if "directory" in command else command.get("options", [])
     if "outside" in job:
         folder, paths = "", paths and (home["outside"] if job["neighbours"] == "all" else modules_of(job))

@@ -83,11 +83,17 @@ def test_tests_require_is_for_developers_if_another_list_has_pytest(tmp_path: Pa
     ("pytest --ignore lab -p no:randomly -p absent", "--ignore lab -p no:randomly", "-p absent"),
     ("pytest --doctest-modules tests lab -v", "--doctest-modules tests lab", None),
     ("pytest tests --runslow && pytest lab --runslow", "tests --runslow lab", None),
-    ("pytest --doctest-modules --runslow -W error tests", "-W error", "--doctest-modules --runslow"),
-    ("cd tests && pytest --ignore test_a.py -k a", "-k a", "--ignore test_a.py"),
+    ("pytest --doctest-modules --runslow -W error tests", "", "--doctest-modules --runslow -W error"),
+    ("pytest --strict-config tests/test_a.py::test_it lab", "", "--strict-config"),
+    ("pytest -W error -m a; pytest -W error -m b", "", "-W error"),
+    ("pytest -W error -m a; pytest -W error", "-W error", None),
+    ("pytest -W error --ignore lab; pytest -W error lab", "", "-W error"),
+    ("pytest -k a --strict-config ${{ matrix.more }}", "", "-k a --strict-config …"),
+    ("cd tests && pytest --ignore test_a.py -k a ..", "", "--ignore test_a.py -k a"),
+    ("cd tests && pytest --doctest-modules -k a ..", "-k a", "--doctest-modules"),
     ("pytest --cov --cov-fail-under=90 -n 2 -x --junitxml /a/b.xml -W error", "-W error", "--cov-fail-under=90"),
     ("pip install pytest-rerunfailures; pytest --reruns 2", "--reruns 2", None),
-    ("pytest --reruns 2 -c absent.ini", "", "--reruns 2 -c absent.ini"),
+    ("pytest --reruns 2", "", "--reruns 2"), ("pytest -k a -c absent.ini", "", "-k a -c absent.ini"),
     ("pip install pytest-split; pytest --splits 2 --group 1", "", "--splits 2 --group 1"),
     ("pytest -m ${{ matrix.kind }}", "", "-m …"), ("make test; pytest -m smoke", "", "-m smoke"),
     ("pytest -W error lab; pytest -W error -W ignore tests", "", "-W error"),
@@ -107,7 +113,8 @@ def test_options_apply_or_are_a_caveat(tmp_path: Path, command: str, applied: st
 
 
 @pytest.mark.parametrize("job, other, flags, applied", [
-    ("", "{run: pytest -m slow}", FLAGS, "--runslow"), ("", "{run: pytest -m 'not slow'}", FLAGS, BOTH),
+    ("", "{run: pytest -m slow}", FLAGS, ""), ("", "{run: pytest -m 'not slow'}", FLAGS, "-m 'not slow'"),
+    ("", "{run: pytest %s lab}" % BOTH, FLAGS, "-m 'not slow'"), ("", "{run: pytest %s}" % BOTH, FLAGS, BOTH),
     ("env: {KEY: '${{ secrets.KEY }}'}", "", FLAGS, "-m 'not slow'"),
     ("env: {KEY: '${{ secrets.KEY }}'}", "", FLAGS + " --variables=KEY", BOTH),
     ("env: {MODE: 'mongodb://db'}", "", FLAGS, "-m 'not slow'"),
@@ -117,6 +124,43 @@ def test_where_options_do_not_apply(tmp_path: Path, job: str, other: str, flags:
     write(tmp_path, {"conftest.py": CONFTEST + "import os\nos.getenv('MODE', 'a')\n",
                      ".github/workflows/other.yml": "jobs: {other: {steps: [%s]}}" % other})
     assert list_arguments(with_job(tmp_path, "run: pytest " + BOTH, job=f"    {job}\n", flags=flags)) == applied
+
+
+SCRIPTS = {"ci/all.sh": "pytest -m slow\n", "ci/outer": "sh ci/all.sh\n", "ci/tidy.sh": "# before pytest\nruff .\n",
+           "ci/all.py": "subprocess.run(['pytest'])\n", "ci/action.yml": "runs: {steps: [{run: pytest}]}"}
+
+
+@pytest.mark.parametrize("step, may_test", [
+    *(("run: " + script, True) for script in (
+        "make test-slow", "make lint ci", "make", "pdm run all", "bash ci/all.sh", "A=1 ./ci/outer", "nox",
+        "uv run ci/all.py", "python -m unittest", "${{ matrix.command }}", "docker compose run tests")),
+    ("uses: ./ci", True), ("uses: codecov/codecov-action@v5", False),
+    *(("run: " + script, False) for script in (
+        "make -s lint docs", "ci/tidy.sh", "ruff check ci/all.py", "coverage xml", "docker run a:latest"))])
+@pytest.mark.parametrize("is_other_job", [False, True])
+def test_no_option_applies_if_another_step_may_run_tests(tmp_path: Path, step: str, may_test: bool,
+                                                         is_other_job: bool) -> None:
+    write(tmp_path, {**SCRIPTS, ".github/workflows/z.yml": f"jobs:\n a:\n  steps:\n  - {step}\n" * is_other_job})
+    found = with_job(tmp_path, "run: pytest -m 'not slow'", *[step] * (not is_other_job))
+    assert list_arguments(found) == ("" if may_test else "-m 'not slow'")
+    assert ("other-options" in found["note_codes"]) == may_test
+
+
+@pytest.mark.parametrize("command, other, flags, applied", [
+    ("pytest -W error tests", "steps: [{run: pytest lab}]", "", ""),
+    ("pytest -W error tests", "steps: [{run: pytest -W error lab}]", "", "-W error"),
+    ("pytest -W error tests", "", " --path=tests", "-W error"),
+    ("pytest -W error", "continue-on-error: true, steps: [{run: pytest}]", "", "-W error"),
+    ("pytest -W error", "if: false, steps: [{run: make test}]", "", "-W error")])
+def test_options_reach_only_modules_that_run_with_them(tmp_path: Path, command: str, other: str, flags: str,
+                                                       applied: str) -> None:
+    write(tmp_path, {".github/workflows/z.yml": "jobs: {z: {%s}}" % other})
+    assert list_arguments(with_job(tmp_path, "run: " + command, flags=FLAGS + flags)) == applied
+
+
+def test_one_cell_of_a_matrix_selects_no_tests(tmp_path: Path) -> None:
+    job = "    strategy: {matrix: {m: [fast, slow]}}\n    env: {PYTEST_ADDOPTS: '-m ${{ matrix.m }}'}\n"
+    assert list_arguments(with_job(tmp_path, "run: pytest -W error", job=job)) == ""
 
 
 @pytest.mark.parametrize("command, name, value", [

@@ -35,9 +35,12 @@ def with_jobs(root: Path, scripts: list[str], more: dict[str, str], flags: str =
     ([TEST + " a.b_test.A", TEST + " loose.tests"], {}, ["a/b_test.py", "loose/tests.py"]),
     ([], {"README.md": "Run `python manage.py test`."}, ["a/tests.py"]),
     (["make test"], {"Makefile": "test:\n\t./manage.py test\n"}, ["a/tests.py"]),
+    ([TEST + "\nmake lint", "sh ci.sh"], {"ci.sh": "python manage.py check"}, ["a/tests.py"]),
     # Django's choice is unknown, or is not the whole suite.
     ([TEST + " ${{ matrix.app }}"], {}, AS_PYTEST), ([TEST, "pytest loose"], {}, AS_PYTEST), ([], {}, AS_PYTEST),
     ([], {"README.md": "python manage.py test a.tests.A"}, AS_PYTEST), ([TEST + " -p 'none*.py'"], {}, AS_PYTEST),
+    ([TEST + " a\nmake test-loose"], {}, AS_PYTEST),
+    ([TEST + " a", "sh ci.sh"], {"ci.sh": TEST + " loose"}, AS_PYTEST),
     ([TEST, "make test"], {}, AS_PYTEST), ([TEST], {"settings.py": "TEST_RUNNER = 'a.PytestRunner'"}, AS_PYTEST)])
 def test_the_files_of_the_command(tmp_path: Path, scripts: list[str], more: dict[str, str], modules: list[str]) -> None:
     found = with_jobs(tmp_path, scripts, more)

@@ -101,10 +101,11 @@ def test_the_import_path(tmp_path: Path, job: str, step: str, folders: str) -> N
     assert ("lacks" in note) == ("absent" in step)
 
 
-@pytest.mark.parametrize("command", ["pytest -q", "make test"])
-def test_options_in_a_variable_apply(tmp_path: Path, command: str) -> None:
+@pytest.mark.parametrize("command, applies", [("pytest -q", True), ("make test", False)])
+def test_options_in_a_variable_apply_to_a_known_command(tmp_path: Path, command: str, applies: bool) -> None:
     found = with_job(tmp_path, command, job="env: {PYTEST_ADDOPTS: -W error --color=yes}")
-    assert found["run"]["command"]["args"] == ["-W", "error"] and not any(found["note_codes"])
+    assert (found["run"] or {}).get("command", {}).get("args") == (["-W", "error"] if applies else None)
+    assert ("without `-W error` of the job" in str(found["notes"])) == (not applies)
     assert "PYTEST_ADDOPTS" not in str(found["run"])
 
 
