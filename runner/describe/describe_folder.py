@@ -12,6 +12,7 @@ from describe_ci_options import apply_options, list_applied
 from describe_date import find_date, minor_of
 from describe_django import find_django_path
 from describe_django_tests import follow_django
+from describe_github import with_github_variables
 from describe_given import (
     add_displaced, drop_students_lists, find_pinned, follows_given_list, let_given_decide, put_given_first,
 )
@@ -37,7 +38,7 @@ from describe_simple import count_source_bytes, is_simple
 from describe_steps import Steps
 from describe_tests import explain_no_tests, find_candidates, find_test_files, pytest_settings
 from describe_tox import Tox, find_file, find_tox
-from describe_variables import find_variables, with_github_variables
+from describe_variables import find_variables
 
 
 def has_src_layout(project: Project) -> bool:
@@ -78,7 +79,7 @@ def gather_variables(project: Project, asked: Request, testmesh: Settings, tox: 
         stated = {**stated, **find_import_path(project, ci)}
     # A job that calls tox gives the tests only some of its variables.
     if ci and not tox and (ci.calls_runner or not find_file(project)):
-        ci = ci._replace(job=with_github_variables(project, ci.job))
+        ci = ci._replace(job=with_github_variables(project, ci.job, services, asked, set(testmesh.env)))
         job = find_job_variables(project, ci, services, asked, {*for_django, *stated, *testmesh.env},
                                  {*services.env, *testmesh.env}, testmesh.setup)
         stated = {**stated, **job.taken}

@@ -16,7 +16,7 @@ from describe_servers import Server
 from describe_settings import Settings
 from describe_switches import find_switches
 from describe_tests import CONFIG_FILES, find_pytest_settings, list_sources
-from describe_workflow import Job, find_test_jobs, load_yaml, text_of
+from describe_workflow import find_test_jobs
 
 NOTE_NAMES = 10
 EXAMPLES_MAX = 8
@@ -98,17 +98,6 @@ def guess_values(project: Project, sources: List[Source], known: Set[str], is_gi
         note_names(project, left_out - in_caveat, "{names} %s; to set a value, use %s" % (
             why, project.remedy("[env] in testmesh.ini", "--env")))
     return found
-
-
-def with_github_variables(project: Project, job: Job) -> Job:
-    """Adds the variables that GitHub sets for every job, as far as the code reads them and no skip depends on them."""
-    code = read_code(project)
-    names = {name for name in ("CI", "GITHUB_ACTIONS", "GITHUB_WORKFLOW")
-             if any('"%s"' % name in text or "'%s'" % name in text for text in code.texts)}
-    env = {name: "true" for name, use in sorted(find_uses(code, names).items() if names else ()) if use != SWITCH}
-    if "GITHUB_WORKFLOW" in env:
-        env["GITHUB_WORKFLOW"] = text_of(load_yaml(project, job.file), "name") or job.file.rpartition("../")[2]
-    return job._replace(env={**env, **job.env})
 
 
 def server_variables(values: Dict[str, str], servers: Sequence[Server]) -> Set[str]:
