@@ -45,6 +45,7 @@ class Ci(NamedTuple):
     upgrades: Sequence[Upgrade]
     all_pythons: Sequence[int]   # minor versions, of all jobs that must pass
     peers: Sequence[JobCommands]  # the other test jobs that must pass for every change
+    equals: Sequence[Job]         # the main jobs, among which the services have chosen
 
     @property
     def calls_runner(self) -> bool:
@@ -146,7 +147,8 @@ def find_ci(project: Project, owner: Project, modules: List[str], requested: Lis
               [each for each in named if each.row.name not in package_names(requested)], certain.files,
               list_upgrades(commands, owner.root),
               sorted({minor for each, _ in jobs if not each.may_fail for minor in each.pythons}),
-              [(each, its) for each, its in jobs if its and each is not job and not (each.may_fail or each.is_side)])
+              [(each, its) for each, its in jobs if its and each is not job and not (each.may_fail or each.is_side)],
+              [each for each, _ in main])
 
 
 def find_import_path(project: Project, ci: Ci) -> Dict[str, str]:

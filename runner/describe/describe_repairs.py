@@ -14,7 +14,8 @@ from describe_reader import reject, write_row
 from describe_request import Request
 from describe_requirements import OF_COVERAGE, OF_FORMAT, OF_OPTION, PackageList
 from describe_rows import Row
-from describe_services import list_absent_databases
+from describe_servers import SERVERS
+from describe_services import list_absent_databases, rank_services
 from describe_tox import Tox
 
 CONSTRAINT = "-c "  # as in sift.py
@@ -67,8 +68,12 @@ def mark_declared(project: Project, owner: Project, lists: Lists, plain: Lists, 
 
 
 def check_database(project: Project, ci: Ci, asked: Request) -> None:
-    absent = list_absent_databases(ci.job, asked)
-    if absent:
-        project.repair(INCOMPLETE, "the job %s of %s tests with %s, which no node has; to test without, %s" % (
-            ci.job.name, ci.job.file, " and ".join(absent),
-            project.remedy("set services = none in testmesh.ini", "choose other servers with --service")))
+    """Also checks the job that would be the main one if the nodes had all supported servers."""
+    best = max(ci.equals or [ci.job], key=lambda job: rank_services(job, {server.name for server in SERVERS}))
+    for job in ci.job, best:
+        absent = list_absent_databases(job, asked)
+        if absent:
+            project.repair(INCOMPLETE, "the job %s of %s tests with %s, which no node has; to test without, %s" % (
+                job.name, job.file, " and ".join(absent),
+                project.remedy("set services = none in testmesh.ini", "choose other servers with --service")))
+            return

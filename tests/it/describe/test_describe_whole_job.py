@@ -88,7 +88,14 @@ def test_a_script_runs_no_modules(tmp_path: Path, jobs: Any, wanted: str) -> Non
 def test_services_that_start_break_a_tie(tmp_path: Path, command: str, flags: str, files: Any, is_main: bool) -> None:
     found = with_jobs(tmp_path, job("pytest", env={"MODE": "a"}), job(command, env={"MODE": "b"}, **POSTGRES),
                       files=files, flags=f"{FLAGS} {flags}")
-    assert variables(found)["MODE"] == "ab"[is_main] and not found.get("repair")
+    assert variables(found)["MODE"] == "ab"[is_main] and bool(found.get("repair")) == ("absent" in flags)
+
+
+@pytest.mark.parametrize("image, is_incomplete", [("postgres", True), ("redis", False), ("mysql", False)])
+def test_the_database_of_the_best_job_is_required(tmp_path: Path, image: str, is_incomplete: bool) -> None:
+    found = with_jobs(tmp_path, job("pytest"), job("pytest", services={"db": {"image": image}}),
+                      flags=FLAGS + " --absent-service=postgresql --absent-service=redis")
+    assert ("the job job1 of" in str(found.get("repair"))) == is_incomplete
 
 
 @pytest.mark.parametrize("other, is_named", [
