@@ -90,9 +90,9 @@ def runs_all(project: Project, asked: Request, calls: List[Call], followed: Set[
     return not any(is_within(os.path.join(project.root, module), path) for module in left for path in chosen)
 
 
-def is_whole_job(project: Project, asked: Request, job: Job) -> bool:
+def is_whole_job(project: Project, job: Job, known: Set[str]) -> bool:
     """Whether the tests have the job's servers, variables and secrets. Its options may turn on tests that need them."""
-    return rank_services(job, set()) >= 0 and set(job.secrets) <= set(asked.variables) and \
+    return rank_services(job, set()) >= 0 and set(job.secrets) <= known and \
         not any(isinstance(note, OtherVariables) for note in project.notes)
 
 
@@ -138,7 +138,7 @@ def apply_options(project: Project, asked: Request, ci: Ci, run: Dict[str, Any],
     # The order of values matters, as with -W, so they apply together.
     new = {each.name for each in calls[0].arguments if each.name and each[:2] not in in_effect}
     shared = [each for each in calls[0].arguments if each.name in new and is_shared(each.name, calls)]
-    is_whole = bool(shared) and is_whole_job(project, asked, ci.job)
+    is_whole = bool(shared) and is_whole_job(project, ci.job, stated | set(asked.variables))
     declared = set(DECLARED.findall("\n".join(python_texts(project, "conftest.py") if is_whole else ())))
     is_in_folder = not run["tests"] and all(call.command.locate(".") == project.root for call in calls)
     has_paths = is_in_folder and len({bool(call.paths) for call in calls}) == 1

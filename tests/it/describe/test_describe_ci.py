@@ -158,6 +158,12 @@ def test_options_reach_only_modules_that_run_with_them(tmp_path: Path, command: 
     assert list_arguments(with_job(tmp_path, "run: " + command, flags=FLAGS + flags)) == applied
 
 
+def test_a_variable_in_a_recipe_counts_like_that_of_the_request(tmp_path: Path) -> None:
+    write(tmp_path, {"conftest.py": CONFTEST, "testmesh.ini": "[env]\nKEY = a\n"})
+    found = with_job(tmp_path, "run: pytest " + BOTH, job="    env: {KEY: '${{ secrets.KEY }}'}\n")
+    assert list_arguments(found) == BOTH
+
+
 def test_one_cell_of_a_matrix_selects_no_tests(tmp_path: Path) -> None:
     job = "    strategy: {matrix: {m: [fast, slow]}}\n    env: {PYTEST_ADDOPTS: '-m ${{ matrix.m }}'}\n"
     assert list_arguments(with_job(tmp_path, "run: pytest -W error", job=job)) == ""
