@@ -214,6 +214,8 @@ void recipe_put_ini(const struct recipe_text *self, struct buf *out, struct buf 
     owned_json *run = parse_or_null(self->recipe->project_settings);
     const json_t *command = json_object_get(run, "command");
     owned_mem char *args = json_dumps(json_object_get(command, "args"), 0);
+    const json_t *of_plugins = json_object_get(command, "plugins");
+    owned_mem char *plugins = json_object_size(of_plugins) > 0 ? json_dumps(of_plugins, 0) : NULL;
     const char *folder = json_in_str(command, "directory", "");
     owned_buf variables = BUF_INIT;
     assert(self->plan->python && self->versions);
@@ -227,6 +229,7 @@ void recipe_put_ini(const struct recipe_text *self, struct buf *out, struct buf 
     put_comment("About the packages", self->project->facts, out);
     put_comment("Not installed as listed", self->plan->left_out, out);
     put_comment("Arguments of the test command", args, out);
+    put_comment("Its arguments for plugins", plugins, out);
     put_comment("Its folder", *folder != '\0' ? folder : NULL, out);
     buf_puts(out, "[testmesh]\n");
     put_keys(self, json_object_get(project_ini, "testmesh"), out);

@@ -42,8 +42,9 @@ def run(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Run]:
         body = {"projects": [server.url(name, folder and "/tree/main/" + folder)], "options": options}
         answer = proxy.request("POST", "/evaluation", json.dumps(body), {"Content-Type": "application/json"})
         document = proxy.wait_done(answer.json()["id"])
-        project, = document["projects"].values()
+        (key, project), = document["projects"].items()
         return {**project, "text": json.dumps([document, *proxy.tests(document["id"])]),
+                "ini": lambda: proxy.request("GET", f"/evaluation/{document['id']}/recipes/{key}").body.decode(),
                 "result": (project["python"], project["nota"], *(each["code"] for each in project["caveats"]))}
 
     numbers, top = itertools.count(), tmp_path_factory.mktemp("mesh")
@@ -112,6 +113,15 @@ FLAKY = {"test_a.py": "ran = []\ndef test_it():\n    ran.append(1)\n    assert r
     ("python -W error -m pytest api -k 'not live'", API, (10,))])
 def test_options_of_plugins_and_in_subfolders(run: Run, script: str, files: Any, expected: Any) -> None:
     assert run({**job("3.11", script), **files})["result"] == ("3.11", *expected)
+
+
+@pytest.mark.soak
+def test_a_recipe_names_and_repeats_the_options(run: Run) -> None:
+    files = {**job("3.11", "pip install pytest-rerunfailures && pytest --reruns 1 -k 'not live'"), **FLAKY,
+             "test_b.py": "def test_live(): assert 0\n"}
+    recipe = run(files)["ini"]()
+    assert '["-k", "not live"]' in recipe and '["--reruns", "1"]' in recipe
+    assert run({**files, "testmesh.ini": recipe})["result"] == ("3.11", 20)
 
 
 def test_a_linked_folder_gets_the_services_above(run: Run) -> None:
