@@ -1,8 +1,8 @@
 """Suites that cannot be divided freely, on four nodes of one slot, against `pytest -n 4` in the same folder.
 
-Each has 20 modules that sleep for 60 s in all. In "group", two further short modules share an xdist_group. In "half"
-and "all", that part of the modules has the marker mesh_local. "half after" has the marker on every other test instead,
-so that the local tests wait for the mesh.
+Each has 20 modules that sleep for 60 s in all. In "group", two further short modules share an xdist_group. In
+"backends", each module has one test of each of four groups. In "half" and "all", that part of the modules has the
+marker mesh_local. "half after" has the marker on every other test instead, so that the local tests wait for the mesh.
 """
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ import argparse
 
 import pytest_mesh
 
-ABOUT = "pytest --mesh with a group or with local tests, four nodes of one slot / pytest -n 4"
+ABOUT = "pytest --mesh with groups or with local tests, four nodes of one slot / pytest -n 4"
 GOAL = 1.1
-GOALS = {"group": GOAL, "half after": 1.2, "half": 0.7, "all": 1.15}
+GOALS = {"group": GOAL, "backends": 1.15, "half after": 1.2, "half": 0.7, "all": 1.15}
 MODULES, TESTS = 20, 4
-LOCAL, GROUP = "@pytest.mark.mesh_local\n", "@pytest.mark.xdist_group('store')\n"
+LOCAL, GROUP = "@pytest.mark.mesh_local\n", "@pytest.mark.xdist_group('{}')\n"
 
 
 def make_module(marks: list[str], seconds: float) -> str:
@@ -27,10 +27,12 @@ def make_suite(name: str, seconds: float) -> dict[str, str]:
     for number in range(MODULES):
         marks = [LOCAL if {"half": number % 2, "half after": at % 2, "all": True}.get(name) else ""
                  for at in range(TESTS)]
+        if name == "backends":
+            marks = [GROUP.format(f"backend{at}") for at in range(TESTS)]
         files[f"test_{number:02}.py"] = make_module(marks, seconds / MODULES / TESTS)
     if name == "group":
-        files.update({f"test_store_{number}.py": make_module([GROUP], 0.5) for number in range(2)})
-    more = "--dist=loadgroup" if name == "group" else "--mesh-local-parallel"
+        files.update({f"test_store_{number}.py": make_module([GROUP.format("store")], 0.5) for number in range(2)})
+    more = "--dist=loadgroup" if name in ("group", "backends") else "--mesh-local-parallel"
     return {**files, "pytest.ini": f"[pytest]\naddopts = -n 4 {more}\n"}
 
 
