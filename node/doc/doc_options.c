@@ -35,8 +35,7 @@ static bool is_minor_version(const char *text)
 static bool is_numbered_path(const char *text)
 {
     size_t digits = strspn(text, "0123456789");
-    return digits > 0 && digits < 4 && *text != '0' && text[digits] == ':' &&
-           path_is_below(text + digits + 1);
+    return digits > 0 && digits < 4 && text[digits] == ':' && path_is_below(text + digits + 1);
 }
 
 /* Nodes compare documents by their encoded bytes, so the order is fixed: append new rows. */
@@ -163,14 +162,30 @@ bool doc_options_has_any(const struct doc_options *self)
     return false;
 }
 
-uint32_t doc_options_find_bond(const struct doc_options *self, const char *path)
+static bool is_entry_of(const char *entry, const char *path)
 {
-    for (size_t i = 0; i < self->together.count; i++) {
-        const char *entry = self->together.items[i], *colon = strchr(entry, ':');
-        if (colon && strcmp(colon + 1, path) == 0 && is_numbered_path(entry))
-            return (uint32_t)strtoul(entry, NULL, 10);
+    const char *colon = strchr(entry, ':');
+    return colon && strcmp(colon + 1, path) == 0 && is_numbered_path(entry);
+}
+
+size_t doc_options_count_bonds(const struct doc_options *self, const char *path)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < self->together.count && (self->is_mirror || count == 0); i++)
+        count += is_entry_of(self->together.items[i], path);
+    return count;
+}
+
+uint32_t doc_options_find_bond(const struct doc_options *self, const char *path, size_t slice)
+{
+    uint32_t bond = 0;
+    for (size_t i = 0, count = 0; i < self->together.count && count <= slice; i++) {
+        if (!is_entry_of(self->together.items[i], path))
+            continue;
+        bond = (uint32_t)strtoul(self->together.items[i], NULL, 10);
+        count++;
     }
-    return 0;
+    return bond;
 }
 
 bool doc_options_may_stop(const struct doc_options *self)

@@ -66,10 +66,17 @@ bool doc_options_has_any(const struct doc_options *self);
 /* Whether the client may stop the run for its failures: pytest has got --maxfail. */
 bool doc_options_may_stop(const struct doc_options *self);
 
-/* Returns the number that the option "together" gives to the module at `path`, which is less than
- * DOC_BONDS, or 0. Modules with the same number (a bond) run in one process, in the order of
- * pytest. Only a run in order adds other modules. */
+/* The option "together" numbers modules; those with the same number (a bond) run in one process, in
+ * the order of pytest. In mirror mode it may list a file several times. Entry i of the file then
+ * stands for its slice i, and the last entry for all remaining slices. The caller's list of tests
+ * says which tests these are. */
 #define DOC_BONDS 1000
-uint32_t doc_options_find_bond(const struct doc_options *self, const char *path);
+
+/* Returns how many entries of "together" apply to the file at `path`. */
+size_t doc_options_count_bonds(const struct doc_options *self, const char *path);
+
+/* Returns the bond of the file's part that begins at `slice`: less than DOC_BONDS, or 0 for none.
+ */
+uint32_t doc_options_find_bond(const struct doc_options *self, const char *path, size_t slice);
 
 #endif

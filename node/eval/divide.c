@@ -4,6 +4,7 @@
  * slot. A longer file is cut into parts of about that share. The tests of a file fall into SLICES
  * consecutive slices, and cuts are made between slices, by their remembered times. A file that was
  * never timed is dealt: its tests go to the parts in turn, because slow tests are often neighbours.
+ * A file with tests of several bonds first gets a part for each (doc_options.h).
  * Below, `p` is the index of a project, and `m` that of a module in its plan. */
 #include "node/eval/divide.h"
 
@@ -13,6 +14,8 @@
 #include "node/score/summary.h"
 #include "proto/base/mem.h"
 #include "proto/base/u64.h"
+
+#include <string.h>
 
 #define GUESS_MS_PER_KIB 4
 #define GUESS_MS_BASE    100
@@ -168,31 +171,38 @@ static uint64_t find_share_ms(const struct executor *executor, const struct doc 
 struct limits {
     uint64_t share_ms;
     size_t count;
-    size_t min_dealt; /* the fewest parts of a dealt file; at most `count` */
+    size_t min_dealt; /* the fewest parts of a file without known times; at most `count` */
 };
 
-/* Writes the parts of one file to `ranges`, and returns their number. */
+/* Writes the parts for the file's slices from `first` on to `ranges`, and returns their number. */
 static size_t cut_file(const struct executor *executor, const struct doc *doc,
-                       const struct doc_plan *plan, size_t m, struct limits limits,
+                       const struct doc_plan *plan, size_t m, uint8_t first, struct limits limits,
                        struct slices *ranges)
 {
     bool is_measured;
     uint32_t file_ms = divide_estimate_ms(executor, doc, plan, m, &is_measured);
     uint64_t part_ms = is_measured && limits.share_ms < PART_MS ? PART_MS : limits.share_ms;
     uint64_t weights[SLICES];
-    ranges[0] = SLICES_ALL;
+    ranges[0] = (struct slices){.from = first, .to = SLICES};
     size_t count = 1;
-    if (doc_options_find_bond(&doc->req->options, plan->modules[m].path))
+    if (doc_options_find_bond(&doc->req->options, plan->modules[m].path, first))
         return count;
     if (file_ms > part_ms) {
         weigh_slices(executor, doc, plan->p, plan->modules[m].path, file_ms, weights);
+        memset(weights, 0, first * sizeof *weights);
         count = parts_cut(weights, part_ms * 1000, limits.count, ranges);
+        ranges[0].from = first;
     }
     if (is_measured)
         return count;
-    count = count > limits.min_dealt ? count : limits.min_dealt;
+    unsigned rest = SLICES - first;
+    count = u64_min(u64_max(count, limits.min_dealt), rest);
+    /* Dealing uses all slices, so the rest of a file with bonds is cut evenly instead. */
     for (unsigned part = 0; count > 1 && part < count; part++)
-        ranges[part] = slices_dealt(part, (unsigned)count);
+        ranges[part] = first == 0
+                           ? slices_dealt(part, (unsigned)count)
+                           : (struct slices){.from = (uint8_t)(first + part * rest / count),
+                                             .to = (uint8_t)(first + (part + 1) * rest / count)};
     return count;
 }
 
@@ -208,14 +218,18 @@ static void divide_files(struct executor *executor, const struct doc *doc, struc
     for (size_t m = 0; m < plan->module_count; m++) {
         struct slices ranges[SLICES];
         size_t parts_left = DOC_MODULES_MAX - count - (plan->module_count - m - 1);
+        size_t bonds = doc_options_count_bonds(&doc->req->options, plan->modules[m].path);
+        uint8_t first = bonds > 0 ? (uint8_t)(u64_min(u64_min(bonds, SLICES), parts_left) - 1) : 0;
+        parts_left -= first;
         struct limits limits = {share_ms, u64_min(slots, parts_left), u64_min(dealt, parts_left)};
-        size_t parts = cut_file(executor, doc, plan, m, limits, ranges);
+        size_t parts = first + cut_file(executor, doc, plan, m, first, limits, ranges);
         out->modules =
             mem_grow(out->modules, &module_capacity, count + parts, sizeof *out->modules);
         out->slices = mem_grow(out->slices, &slice_capacity, count + parts, sizeof *out->slices);
-        for (size_t i = 0; i < parts; i++, count++) {
+        for (uint8_t i = 0; i < parts; i++, count++) {
             out->modules[count] = plan->modules[m];
-            out->slices[count] = ranges[i];
+            out->slices[count] =
+                i < first ? (struct slices){.from = i, .to = (uint8_t)(i + 1)} : ranges[i - first];
         }
     }
     plan->modules = out->modules;

@@ -195,7 +195,8 @@ static uint32_t find_bond(const struct doc *doc, uint32_t p, uint32_t m)
 {
     const struct doc_plan *plan = doc_plan(doc, p);
     return plan->is_undivided ? 0
-                              : doc_options_find_bond(&doc->req->options, plan->modules[m].path);
+                              : doc_options_find_bond(&doc->req->options, plan->modules[m].path,
+                                                      doc_slices(plan, m).from);
 }
 
 static void report_begun(struct attempt *attempt)

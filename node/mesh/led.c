@@ -77,7 +77,8 @@ static void feed_modules(struct mesh *self, const struct doc *doc, const struct 
         module->m = m;
         module->is_wanted = start_first_has_module(doc->req, plan->modules[m].path);
         module->deck = doc_slices(plan, m).dealt ? parts_first(plan, m) + 1 : 0;
-        module->bond = doc_options_find_bond(&doc->req->options, plan->modules[m].path);
+        module->bond = doc_options_find_bond(&doc->req->options, plan->modules[m].path,
+                                             doc_slices(plan, m).from);
         module->kin = lineage_kin(doc, plan->p, plan->modules[m].path);
         module->estimate_ms =
             self->config.estimate(self->config.estimate_arg, doc, plan->p, m, &module->is_measured);

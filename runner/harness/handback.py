@@ -5,6 +5,7 @@ of one. A test is aborted at its first use and gets no result. So it takes no pa
 caller's machine, and leaves no wrong value in a cache or a module. The next test that needs the value repeats the use.
 A test that fails after a sign from outside (signs.py) is handed back, too, and so is one that skips itself after a
 failed connection. In all cases the caller runs the whole module, so its remaining tests are not run here.
+Neither are the tests of other modules that an xdist_group ties to them.
 
 If pytest's start-up uses a file or a variable, no test runs, and the caller ends with an error. Any other use that
 belongs to no test causes only a warning.
@@ -122,7 +123,7 @@ class Handback:
         self.may_abort = False
         self.ends_shared = False  # the current test tears down a shared fixture
         self.tainted: dict[Any, str] = {}  # shared fixtures whose set-up used something withheld, with that use
-        # Items with a skip or xfail mark that holds on one side only, with the reason.
+        # Items that are handed back without their modules, as for a skip mark that holds on one side, with the reason.
         self.differing: dict[Any, str] = {}
         listed = complete_project(root)
         self.root = root
@@ -137,6 +138,7 @@ class Handback:
         self.import_signs: dict[str, signs.Found] = {}  # of the collector that first imported each module, by name
         self.graph = neighbours.ImportGraph(root)
         self.moved: dict[str, str] = {}  # the modules that the caller runs, with the reason
+        self.moved_units: set[int] = set()  # as in tests.json
         # These describe the caller's terminal. FORCE_COLOR is not sent, since it would colour the stored results.
         self.harmless = {"FORCE_COLOR", *job.get("unusable", ())}
         listed["variables"] = [*listed.get("variables", ()), *job.get("unusable", ())]
@@ -219,6 +221,7 @@ class Handback:
         if not outcome.excinfo and not outcome.get_result().passed and isinstance(collector, pytest.Module) and \
                 (self.uses or self.module in self.recorder.selection.with_tests):
             self.cut_short[self.module] = self.uses[0] if self.uses else "fails or skips itself only on the mesh"
+            self.moved_units.update(self.recorder.selection.list_units(self.module))
         if self.uses and not outcome.excinfo:
             report = outcome.get_result()
             if report.passed:  # the abort was caught, so a module that other tests import may be affected
@@ -253,6 +256,8 @@ class Handback:
     def pytest_runtest_protocol(self, item: pytest.Item) -> Iterator[None]:
         self.uses, self.ends_shared = [], False
         self._enter(plugin.path_of(item))
+        if self.local == "allowed" and self.recorder.selection.unit_of.get(item.nodeid) in self.moved_units:
+            self.differing.setdefault(item, excuse.TIED)
         reason = ("follows a start-up that uses something that is not sent" if self.start_up_uses else
                   self.moved.get(self.module) or self.differing.get(item))
         if reason:
@@ -372,9 +377,14 @@ class Handback:
                 self._warn("the suite " + self.uses[0])
                 return
             self._send(REASON, reason, item.nodeid)
+            selection = self.recorder.selection
             if self.local == "allowed" and item not in self.differing and self.module not in self.moved:
                 self.moved[self.module] = self.uses[0]
+                self.moved_units.update(selection.list_units(self.module))
                 self._send(MODULE, reason, item.nodeid)
+            if item.nodeid in selection.unit_of and item.get_closest_marker("xdist_group") and \
+                    selection.flags_of(item) != excuse.SKIP:
+                self.moved_units.add(selection.unit_of[item.nodeid])
         if report.failed:
             if self.ends_shared:  # the caller may not repeat this error
                 self._warn("a shared fixture's teardown may have failed on the mesh: " + plugin._explain(report)[0])

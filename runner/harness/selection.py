@@ -32,6 +32,7 @@ class Selection:
         self.read = {os.path.join(root, path) for path in (*listed["modules"], *listed["read"])}
         self.with_tests = {os.path.join(root, path) for path, rows in listed["modules"].items() if rows}
         self.alike: dict[str, str] = listed.get("alike", {})
+        self.units: dict[str, int] = listed.get("units", {})  # by rank
         imported, local = ({os.path.join(root, path) for path in listed.get(key, ())
                             if job["neighbours"] and path not in self.rows} for key in ("imported", "local"))
         fatal = {os.path.join(root, path) for path in job["fatal"]}
@@ -46,11 +47,18 @@ class Selection:
         # By node id: the test's name in the results, and in `flags` whether the caller found a skip or xfail mark.
         self.names: dict[str, str] = {}
         self.flags: dict[str, str] = {}
+        self.unit_of: dict[str, int] = {}  # by node id, like the next; only for tests that are tied to other files
+        self.slices: dict[str, int] = {}
         if slicer:
             slicer.is_divided_by_selection = True
 
     def flags_of(self, item: pytest.Item) -> str:
         return self.flags.get(item.nodeid, "")
+
+    def list_units(self, path: str) -> list[int]:
+        """Returns the units that have tests of a file of this job, in the order of their slices."""
+        rows = self.rows.get(os.path.relpath(path, self.root), ()) if self.units and path else ()
+        return sorted({self.units[str(row[0])] for row in rows if str(row[0]) in self.units})
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_cmdline_main(self, config: pytest.Config) -> Iterator[None]:
@@ -86,7 +94,7 @@ class Selection:
                   for rank, item in self._match_tests(module, files.get(os.path.join(self.root, module), []))}
         self.items = [ranked[rank] for rank in sorted(ranked)]
         if self.slicer:
-            self.slicer.divide(self.items, self.names)
+            self.slicer.divide(self.items, self.names, self.slices)
         self.first_rank = next((rank for rank, item in ranked.items() if item in self.items[:1]), 0)
         session.items[:] = self.items
         yield
@@ -96,10 +104,14 @@ class Selection:
         rows = self.rows[module]
         wanted = [identity.Identity(*row[2:])._replace(alike=self.alike.get(str(row[0]), "")) for row in rows]
         found = self.census.identify(items, self.root)
+        units = self.list_units(os.path.join(self.root, module))
         for theirs, ours in identity.pair(wanted, found).items():
             (rank, flags), item = rows[theirs][:2], items[ours]
             self.names[item.nodeid] = self.namer.name(
                 module, item.nodeid, rank, is_equal=wanted[theirs].parameters == found[ours].parameters,
                 is_alike=wanted[theirs].portable == found[ours].portable)
             self.flags[item.nodeid] = flags
+            if str(rank) in self.units:
+                self.unit_of[item.nodeid] = self.units[str(rank)]
+                self.slices[item.nodeid] = units.index(self.units[str(rank)])
             yield rank, item

@@ -5,7 +5,8 @@ process collects the whole file, puts the tests into slices in the same way, and
 that assignment goes to the node, which compares it between the parts.
 
 Slices normally follow the order of the source. A file without known times is dealt like cards instead, because slow
-tests are often neighbours.
+tests are often neighbours. Tests that must share a process with tests of other files take the first slices, one for each
+such unit (node/doc/doc_options.h).
 """
 from __future__ import annotations
 
@@ -129,23 +130,27 @@ class Slicer:
         """Other plugins see all tests and then a selection, as with -k. Their shuffling changes no slice."""
         yield
         if not self.is_divided_by_selection:
-            self.divide(items, {item.nodeid: item.nodeid for item in items})
+            self.divide(items, {item.nodeid: item.nodeid for item in items}, {})
 
-    def divide(self, items: list[Any], names: dict[str, str]) -> None:
+    def divide(self, items: list[Any], names: dict[str, str], fixed: dict[str, int]) -> None:
         """Assigns the items to slices, and removes those of other parts. `names` gives each node id a name that is the
-        same in all processes."""
+        same in all processes. `fixed` gives some their slice; the other tests of that file share the later slices."""
         files: dict[str, list[Any]] = {}
         for item in sorted(items, key=lambda item: self.order.get(id(item), len(self.order))):
             files.setdefault(self.path_of(item), []).append(item)
-        for path, found in files.items():
+        for path, everything in files.items():
+            bound = {item.nodeid: fixed[item.nodeid] for item in everything if item.nodeid in fixed}
+            found = [item for item in everything if item.nodeid not in bound]
+            first = min(max(bound.values(), default=-1) + 1, SLICES - 1)
             tests = [(item.parent.nodeid + "::" + (getattr(item, "originalname", None) or item.name),
                       names[item.nodeid], labels_of(item, names[item.nodeid])) for item in found]
-            slices = assign(tests)
-            self.timed.update(zip((item.nodeid for item in found), slices))
+            slices = [first + number * (SLICES - first) // SLICES for number in assign(tests)]
+            self.timed.update(zip((item.nodeid for item in found), slices), **bound)
             if self.dealt.get(path):
                 slices = assign(tests, self.dealt[path])
-            self.slices.update(zip((item.nodeid for item in found), slices))
+            self.slices.update(zip((item.nodeid for item in found), slices), **bound)
             self.lines[path] = {"%d %s" % (number, labels[0]) for number, (_, _, labels) in zip(slices, tests)}
+            self.lines[path].update("%d %s" % (number, names[nodeid]) for nodeid, number in bound.items())
         self.keep(items)
 
     @pytest.hookimpl(hookwrapper=True)

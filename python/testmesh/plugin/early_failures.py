@@ -30,7 +30,8 @@ class EarlyFailures:
         self.shown: list[str] = []  # local ids of the printed failures
         self.repeats: set[tuple[str, str]] = set()  # the module and the code of each printed repeat
         self.is_excused: Callable[[Record], object] = lambda record: False  # whether a failure moves its module here
-        self.excused: set[str] = set()  # such modules
+        self.excused: set[str] = set()  # such modules, and those that share a group with them
+        self.linked: list[set[str]] = []  # the modules of each unit (mirror/units.py)
         self.running: set[str] = set()  # tests that have run for a while, by their ids on the mesh
         self.was_divided = False  # a test has failed in a process that had only a part of the suite
 
@@ -44,7 +45,7 @@ class EarlyFailures:
         test, name = record["test"], self.layout.local_id(record["test"])
         self.records[test] = record
         if is_failure(record) and self.is_excused(record):
-            self.excused.add(record["module"])
+            self.excused.update([record["module"]], *(names for names in self.linked if record["module"] in names))
         if not is_failure(record) or record["module"] in self.excused:
             self.failed.discard(test)
             return

@@ -1,23 +1,33 @@
-"""Finds the modules that pytest-xdist's groups link under `--dist loadgroup`. Each such set runs in one process."""
+"""Keeps the tests of an xdist_group in one process on the mesh, under `--dist loadgroup`.
+
+The request's option "together" names the modules of each unit that must share a process. Detect mode knows no tests, so
+its units are whole modules. Those of mirror mode are in mirror/units.py.
+"""
 
 from __future__ import annotations
 
 import fnmatch
 import json
 import re
+from collections import Counter
 from pathlib import Path, PurePosixPath
-from typing import Iterable, Iterator
+from typing import Callable, Container, Hashable, Iterable, Iterator, Sequence, TypeVar
 
 import pytest
 
+from testmesh.plugin import xdist
 from testmesh.plugin.layout import Layout
+from testmesh.plugin.mode import join_names
+from testmesh.plugin.remote import Remote
 
+T = TypeVar("T")
 Use = tuple[str, str]  # the name of a group, and the uploaded name of a file that uses it
 
 # Captures the name, if that is a plain literal.
 GROUP = re.compile(r"""mark\.xdist_group\b(?:\(\s*(?:name\s*=\s*)?["']([^"'\\\n]*)["']\s*[,)])?""")
 IMPORT = re.compile(r"^[ \t]*(?:from|import)\b[^\n(#]*(?:\([^)]*)?", re.MULTILINE)
 MODULES_MAX = 1000  # DOC_TOGETHER_MAX in node/doc/doc.h
+PARTS_MAX = 64  # of a module; SLICES in proto/base/slices.h
 BYTES_MAX = 48 << 10  # of the 64 KiB of a request's options
 
 
@@ -30,8 +40,24 @@ def list_names(item: pytest.Item) -> Iterator[str]:
         yield str(mark.args[0] if mark.args else mark.kwargs.get("name", "default"))
 
 
-def find_in_items(items: Iterable[pytest.Item], layout: Layout) -> Iterator[Use]:
-    return ((name, layout.name(item.path)) for item in items for name in list_names(item))
+def divide(members: Sequence[T], list_ties: Callable[[T], Iterable[Hashable]]) -> list[list[T]]:
+    """Returns the units: the sets of members that share a tie, directly or through others. It keeps their order."""
+    parents = list(range(len(members)))  # a disjoint-set forest
+    first: dict[Hashable, int] = {}
+
+    def find_root(at: int) -> int:
+        while parents[at] != at:
+            parents[at] = parents[parents[at]]
+            at = parents[at]
+        return at
+
+    for at, member in enumerate(members):
+        for tie in list_ties(member):
+            parents[find_root(at)] = find_root(first.setdefault(tie, at))
+    units: dict[int, list[T]] = {}
+    for at, member in enumerate(members):
+        units.setdefault(find_root(at), []).append(member)
+    return list(units.values())
 
 
 def find_in_sources(layout: Layout, patterns: list[str]) -> Iterator[Use]:
@@ -51,22 +77,29 @@ def find_in_sources(layout: Layout, patterns: list[str]) -> Iterator[Use]:
         yield from ((group, name) for group in groups)
 
 
-def link(uses: Iterable[Use]) -> list[list[str]]:
-    """Returns each set of several files that share a group, directly or through other files."""
-    first: dict[str, str] = {}  # the first file of each group
-    sets: dict[str, list[str]] = {}  # by each of their files
-    for group, name in uses:
-        ours, theirs = (sets.setdefault(each, [each]) for each in (name, first.setdefault(group, name)))
-        if ours is not theirs:
-            smaller, larger = sorted((ours, theirs), key=len)
-            larger += smaller
-            sets.update(dict.fromkeys(smaller, larger))
-    return sorted(sorted(names) for name, names in sets.items() if len(names) > 1 and name == names[0])
-
-
-def make_option(sets: list[list[str]]) -> list[str]:
-    """Returns the request's option "together". Raises Obstacle if it would be too large."""
-    option = [f"{number}:{name}" for number, names in enumerate(sets, 1) for name in names]
-    if len(option) > MODULES_MAX or len(json.dumps(option)) > BYTES_MAX:
-        raise Obstacle(f"xdist_group links {len(option)} modules, which are too many to list")
+def make_option(units: list[set[str]], shared: Container[str] = ()) -> list[str]:
+    """Returns the request's option "together" for the modules of each unit. The modules in `shared` also have tests
+    outside of all units. Raises Obstacle if the option would be too large."""
+    option = [f"{number}:{name}" for number, names in enumerate(units, 1) for name in sorted(names)]
+    parts = Counter(name for names in units for name in names)
+    option += [f"0:{name}" for name in sorted(parts) if name in shared]
+    if len(option) > MODULES_MAX or len(json.dumps(option)) > BYTES_MAX or max(parts.values(), default=0) >= PARTS_MAX:
+        raise Obstacle(f"xdist_group links {len(parts)} modules, which are too many to list")
     return option
+
+
+def link_modules(remote: Remote) -> None:
+    """For detect mode. Modules that share a group, directly or through other modules, run whole in one process."""
+    if not xdist.has_groups(remote.command) or remote.config.option.mesh_dist == "no":
+        return
+    try:
+        uses = sorted(find_in_sources(remote.layout, remote.evaluation.patterns))
+        units = [unit for unit in divide(uses, enumerate) if len({name for _, name in unit}) > 1]
+        remote.options["together"] = make_option([{name for _, name in unit} for unit in units])
+    except Obstacle as obstacle:
+        remote.use_one_process(str(obstacle))
+        return
+    joined = [group for unit in units if len(names := dict(unit)) > 1 for group in names]
+    if joined and xdist.cuts_modules(remote.config):
+        remote.summary.notes.append("groups that share a module ran in one process, because detect mode does not know "
+                                    f"their tests: {join_names(joined)}")

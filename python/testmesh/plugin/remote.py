@@ -64,7 +64,7 @@ class Remote:
     def use_one_process(self, reason: str) -> None:
         """For groups whose modules cannot be kept together in another way."""
         self.summary.notes.append(f"the suite ran in one process, because {reason}; "
-                                  "--mesh-dist=loadfile divides it anyway")
+                                  "--dist=loadfile ignores the groups")
         self.config.option.mesh_dist = "no"
         self.stops_itself = request.is_plain_run(self.config) and not self.ordering.failed
 

@@ -15,7 +15,7 @@ import re
 import sys
 import sysconfig
 from collections import Counter
-from typing import Any, Collection, Generator, Iterable, Iterator
+from typing import Any, Collection, Generator, Iterator
 
 import pytest
 
@@ -85,7 +85,6 @@ class MeshRun:
         self.earlier: Collection[str] | None = None  # the names of the files that the previous run sent
         self.local_line = ""  # says why all tests run here, unless mirror mode fails
         self.missing_python = ""  # this build or version of CPython, once it is known that no node has it
-        self.xdist_mode = ""  # as xdist.read_mode() returns it
         self.has_workers = False
         self.parallel = Parallel(config)
         self.outcomes: dict[str, str] = {}  # of the reported tests and collectors, wherever they ran
@@ -145,13 +144,9 @@ class MeshRun:
             raise pytest.UsageError(f"--mesh: unrecognized arguments: {' '.join(self.mistyped)}; "
                                     "for a plugin that only the mesh installs, add --mesh-mode=detect")
         option = self.config.option
-        self.xdist_mode = xdist.read_mode(self.config, self.command)
         self.has_workers = xdist.has_workers(self.config, self.command)
         self.parallel.read_options(self.command)
-        if self.xdist_mode in xdist.DIVIDING:
-            option.mesh_dist = "load"
-        elif not option.mesh_dist and xdist.read_setting(self.config) == "no":
-            option.mesh_dist = "no"
+        option.mesh_dist = xdist.choose_dist(self.config, self.command)
         if sysconfig.get_config_var("Py_GIL_DISABLED"):  # a node would take the ordinary build of this version
             self.missing_python = "a free-threaded Python"
         self._choose_where_to_run()
@@ -226,8 +221,7 @@ class MeshRun:
             self.summary.notes.append(f"no node has {self.missing_python}")
         self.remote = self._make_remote(Ordering(self.config))
         self.remote.layout.add_dependencies()
-        uses = groups.find_in_sources(self.remote.layout, self.remote.evaluation.patterns)
-        self._keep_groups_together(self.remote, uses)
+        groups.link_modules(self.remote)
         skipped = checks.skip(self.remote, None)
         # Except in lenient mode, the processes on the mesh report the skipped checks themselves.
         self.skipped_checks = skipped if self.config.option.mesh_lenient else set()
@@ -236,19 +230,11 @@ class MeshRun:
         with exit_on_mesh_error():
             self.detect.collect(session)
 
-    def _keep_groups_together(self, remote: Remote, uses: Iterable[groups.Use]) -> None:
-        try:
-            if self.xdist_mode == "loadgroup":
-                remote.options["together"] = groups.make_option(groups.link(uses))
-        except groups.Obstacle as obstacle:
-            remote.use_one_process(str(obstacle))
-
     def _run_mirror(self, session: pytest.Session) -> None:
         assert self.mirror and self.remote
         totals = self.mirror.totals
         totals.collected = len(session.items)
         stop_at_collection_errors(session)
-        self._keep_groups_together(self.remote, groups.find_in_items(session.items, self.remote.layout))
         try:
             if session.items:
                 self.mirror.run(session, self.remote, self.parallel)

@@ -8,7 +8,7 @@ from testmesh.plugin.command import Command
 from testmesh.plugin.declared import find_settings_folder, read_settings
 from testmesh.plugin.ini import unquote, without_comment
 
-DIVIDING = ("load", "worksteal")  # the modes that spread the tests of a module
+DIVIDING = ("load", "loadgroup", "worksteal")  # the modes that spread the tests of a module
 # Tells the mesh to divide the suite at once (node/doc/unordered.h).
 UNORDERED = {"TESTMESH_UNORDERED": "1"}
 
@@ -25,10 +25,25 @@ def read_setting(config: pytest.Config) -> str:
     return unquote(without_comment(read_settings(find_settings_folder(config), "testmesh").get("dist", ""))).lower()
 
 
-def read_mode(config: pytest.Config, command: Command) -> str:
-    """Returns the value of --dist, or "" if it changes nothing: with one worker, or if the mesh's own settings
-    decide."""
-    if config.option.mesh_dist or read_setting(config):
-        return ""
-    mode = "".join(command.values("--dist")[-1:]) or "load"
-    return mode if has_workers(config, command) or mode == "loadgroup" else ""
+def read_mode(command: Command) -> str:
+    """Returns the value of --dist."""
+    return "".join(command.values("--dist")[-1:]) or "load"
+
+
+def has_groups(command: Command) -> bool:
+    """Whether the tests of an xdist_group must share a process. The mesh's own settings do not change that."""
+    return read_mode(command) == "loadgroup"
+
+
+def choose_dist(config: pytest.Config, command: Command) -> str | None:
+    """Returns the value for --mesh-dist: its own, else that of testmesh.ini, else "load" if xdist would cut modules."""
+    if config.option.mesh_dist:
+        return str(config.option.mesh_dist)
+    if setting := read_setting(config):
+        return setting if setting == "no" else None  # the node reads and checks the file itself
+    return "load" if has_workers(config, command) and read_mode(command) in DIVIDING else None
+
+
+def cuts_modules(config: pytest.Config) -> bool:
+    """Call it once --mesh-dist has the value of choose_dist()."""
+    return (config.option.mesh_dist or read_setting(config)) == "load"

@@ -40,7 +40,7 @@ def test_options_that_a_plugin_adds_are_kept(node: Node, caller: Caller, tmp_pat
 @pytest.mark.soak
 @pytest.mark.parametrize("words, is_divided", [
     ("-n 2", True), ("-nauto --dist worksteal", True), ("-n 1", False), ("-n 2 --dist=loadfile", False),
-    ("-n 2 --mesh-dist=loadfile", False)])
+    ("-n 2 --mesh-dist=loadfile", False), ("-n 2 --dist=loadgroup", True), ("--dist=loadgroup", False)])
 def test_the_options_of_xdist_divide_modules(caller: Caller, tmp_path: Path, words: str, is_divided: bool) -> None:
     folder = write(tmp_path / "shop", {"test_a.py": "".join(f"def test_{n}(): pass\n" for n in range(20))})
     with Node(tmp_path, "--slots", "2", is_warm=True) as node:  # It has measured no module, so it divides any.

@@ -223,26 +223,56 @@ SEEN, IS_LOCAL, HAS_DB = [], os.path.exists('{home}'), {dice.choice(("has('shop.
     assert runs == sorted(set(runs)) and f", {len(runs)} here" in meshed.stdout, meshed.stdout
 
 
+def make_grouped_module(dice: random.Random, moves: tuple[str, ...]) -> str:
+    """The tests of a group share a list, as do those of the groups 2 and 3, which a test may both have. Marks are on
+    the module, on classes, on functions or on cases. One of `moves` may send a test to the caller."""
+    def mark(group: int) -> str:
+        return f"pytest.mark.xdist_group({dice.choice(('', 'name='))}'g{group}')"
+
+    whole = dice.randrange(4) if dice.random() < 0.25 else None
+    text = "import os, pytest, state\n" + (f"pytestmark = {mark(whole)}\n" if whole is not None else "")
+    for at in range(dice.randint(1, 4)):
+        group = dice.randrange(4) if whole is None else whole
+        style = dice.choice(("none", "function", "class", "cases")) if whole is None else "module"
+        move = dice.choice(moves) if dice.random() < 0.2 else ""
+        marks = [move] * move.startswith("pytest") + [mark(group)] * (style == "function")
+        if style in ("function", "class") and group >= 2:
+            marks.append(mark(5 - group))
+        if style == "cases":
+            cases = (f"pytest.param({each}, marks=[{mark(each)}])" for each in dice.sample(range(4), 3))
+            marks.append(f"pytest.mark.parametrize('group', [{', '.join(cases)}])")
+        step = dice.choice(("pass", "assert 0") if style == "none" else (*ORDERED, "SEEN.clear()", "pytest.xfail()"))
+        names = ["self"] * (style == "class") + ["group" if style == "cases" else f"group={group}"]
+        lines = [*("@" + each for each in marks), f"def test_{at}({', '.join(names)}):",
+                 f"    {move if move.startswith('os') else 'pass'}; SEEN = state.LISTS[min(group, 2)]; {step}"]
+        if style == "class":
+            lines = ["@" + mark(group), f"class Test{at}:", *("    " + line for line in lines)]
+        text += "\n".join([*lines, ""])
+    return text
+
+
 @pytest.mark.parametrize("seed", MIRRORED_SEEDS)
 def test_groups_across_modules_end_as_with_pytest(node: Node, xdist_lender: Caller, tmp_path: pathlib.Path, seed: int,
                                                   monkeypatch: pytest.MonkeyPatch) -> None:
-    """The modules of a family share a list, and a chain of groups links them."""
-    dice, files = random.Random(seed), {"witness.py": WITNESS, "state.py": "LISTS = [[], [], [], []]\n"}
-    families = [dice.randrange(4) for _ in range(dice.randint(3, 8))]
-    for number, family in enumerate(families):
-        place = families[:number].count(family)
-        marks = [f"@pytest.mark.xdist_group('{family}.{at}')\n" for at in (place, place + 1)] + [""]
-        files[f"test_m{number}.py"] = f"import pytest, state\nSEEN = state.LISTS[{family}]\n" + "".join(
-            f"{mark}def test_{at}():\n    {dice.choice((*ORDERED, 'SEEN.clear()', 'pytest.xfail()'))}\n"
-            for at, mark in enumerate(dice.sample(marks, 3)))
-    folder, caller = write(tmp_path / "suite", files), Caller(tmp_path / "venv")
+    dice = random.Random(seed)
+    moves = dice.choice((("",), ("",), ("pytest.mark.mesh_local", "os.environ['COUNTRY']")))
+    files = {f"test_m{number}.py": make_grouped_module(dice, moves) for number in range(dice.randint(3, 6))}
+    link = "import pytest\n@pytest.mark.xdist_group('g2')\n@pytest.mark.xdist_group('g3')\ndef test_it(): pass\n"
+    folder = write(tmp_path / "suite", {**files, "test_link.py": link, "witness.py": WITNESS,
+                                        "state.py": "LISTS = [[], [], []]\n"})
+    caller = Caller(tmp_path / "venv")
     monkeypatch.syspath_prepend(xdist_lender.site)
     caller.borrow("pytest-xdist")
-    plain, expected = observe(folder, run=caller.run)
-    meshed, found = observe(folder, f"--mesh={node.address}", "--mesh-mode=mirror", "--dist=loadgroup",
-                            *dice.choice(([], ["-n2"], ["--mesh-independent"])), run=caller.run)
-    assert (meshed.returncode, outcomes(found)) == (plain.returncode, outcomes(expected)), plain.stdout + meshed.stdout
-    assert all(found.count(report) == 1 for report in outcomes(found)) and ", 0 here" in meshed.stdout, meshed.stdout
+    with_variable = functools.partial(caller.run, COUNTRY="CH")
+    words = dice.choice(("", "-n2", "-n2", "-n2 --mesh-local-parallel", "--mesh-independent", "--mesh-dist=load",
+                         "-n2 --mesh-dist=loadfile --mesh-local-parallel")).split()
+    plain, expected = observe(folder, run=with_variable)
+    meshed, found = observe(folder, f"--mesh={node.address}", "--mesh-mode=mirror", "--dist=loadgroup", *words,
+                            run=with_variable)
+    told = f"{words}\n{plain.stdout}{plain.stderr}\n{meshed.stdout}{meshed.stderr}"
+    assert (meshed.returncode, outcomes(found)) == (plain.returncode, outcomes(expected)), told
+    assert all(found.count(report) == 1 for report in outcomes(found)), told
+    assert any(moves) or ", 0 here" in meshed.stdout, told
 
 
 @pytest.mark.parametrize("seed", SEEDS if FULL or CHOSEN else SEEDS[20:])

@@ -1,8 +1,9 @@
-"""With `--dist loadgroup`, modules that groups link run in one process, and the other modules are divided."""
+"""With `--dist loadgroup`, the tests of a group run in one process, on the mesh or here; the others are divided."""
 
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 from pathlib import Path
 from typing import Any, Iterator
@@ -51,7 +52,8 @@ def caller(tmp_path_factory: pytest.TempPathFactory) -> Caller:
 @pytest.mark.parametrize("mode", ["mirror", "detect"])
 def test_linked_modules_have_a_process_of_their_own(node: Node, caller: Caller, tmp_path: Path, mode: str) -> None:
     done = caller.run(write(tmp_path, SUITE), f"--mesh={node.address}", f"--mesh-mode={mode}", "-n4")
-    assert "= 4 passed in" in done.stdout and "one process" not in done.stdout, done.stdout
+    assert "= 4 passed in" in done.stdout and "the suite ran in one process" not in done.stdout, done.stdout
+    assert ("does not know their tests: books, loans" in done.stdout) == (mode == "detect"), done.stdout
 
 
 def test_a_groups_process_does_not_judge_the_coverage(node: Node, caller: Caller, tmp_path: Path) -> None:
@@ -110,7 +112,96 @@ def test_a_group_lets_other_modules_move_here(node: Node, caller: Caller, tmp_pa
     assert done.returncode == 0 and ", 1 here" in done.stdout, done.stdout
 
 
-@pytest.mark.parametrize("entry", ["test_a.py", "0:test_a.py", "1:../test_a.py", "1000:test_a.py"])
+def count_parts(node: Node, output: str) -> dict[str, int]:
+    found = re.search(r"mesh: evaluation (\S+)", output)
+    assert found, output
+    return {path: each.get("parts", 1) for path, each in node.evaluation(found[1])["module_results"]["project"].items()}
+
+
+def backends(before: int) -> str:
+    """A class with a test for each backend, which passes after `before` tests of that backend and none of the other."""
+    return f"""import pytest, state
+class TestIt:
+    @pytest.mark.parametrize("name", [pytest.param(name, marks=pytest.mark.xdist_group(name)) for name in "xy"])
+    def test_it(self, name):
+        state.ran += name
+        assert state.ran == name * {before + 1}
+"""
+
+
+FREE = "import pytest\n@pytest.mark.parametrize('n', range(8))\ndef test_free(n): pass\n"
+
+
+@pytest.mark.parametrize("words", ["-n2", "--mesh-dist=load"])
+def test_groups_that_share_modules_have_a_process_each(caller: Caller, tmp_path: Path, words: str) -> None:
+    """A new node has measured no module, so it cuts all tests that it may."""
+    folder = write(tmp_path / "shop", {**COMMON, "test_a.py": backends(0), "test_b.py": FREE,
+                                       "test_c.py": FREE + backends(1)})
+    with Node(tmp_path / "node", "--slots", "2", is_warm=True) as node:
+        done = caller.run(folder, f"--mesh={node.address}", "--mesh-mode=mirror", words)
+        assert done.returncode == 0 and "= 20 passed in" in done.stdout, done.stdout
+        assert count_parts(node, done.stdout) == {"test_a.py": 2, "test_b.py": 2, "test_c.py": 4}
+
+
+@pytest.mark.soak
+def test_too_many_parts_leave_the_modules_whole(node: Node, caller: Caller, tmp_path: Path) -> None:
+    text = ("import pytest, state\n@pytest.mark.parametrize('n', [pytest.param(n, marks=pytest.mark.xdist_group(str(n)))"
+            " for n in range(70)])\ndef test_it(n): ")
+    write(tmp_path, {**COMMON, "test_a.py": text + "state.ran += f'<{n}>'\n",
+                     "test_c.py": text + "assert f'<{n}>' in state.ran\n"})
+    done = caller.run(tmp_path, f"--mesh={node.address}", "--mesh-mode=mirror", "-n2")
+    assert "= 140 passed in" in done.stdout and done.stdout.count("too many parts") == 1, done.stdout
+
+
+FILL = "import os, pytest, state\npytestmark = pytest.mark.xdist_group('db')\n{}def test_fill(): {}; state.ran += 'a'\n"
+READ = ("import pytest, state\ndef test_free(): state.free = 1\nclass TestIt:\n"
+        "    pytestmark = pytest.mark.xdist_group('db')\n    def test_read(self): assert state.ran == 'a'\n")
+# What precedes test_fill, and its first statement.
+MOVES = {"file": ("", "open('seed.txt').close()"), "import": ("open('seed.txt').close()\n", "pass"),
+         "marker": ("@pytest.mark.mesh_local\n", "pass"), "home": ("", "open(os.path.expanduser('~/seed.txt')).close()"),
+         "skipif": ("@pytest.mark.skipif(not os.path.exists(os.path.expanduser('~/seed.txt')), reason='')\n", "pass")}
+
+
+def run_moving(node: Node, caller: Caller, folder: Path, files: dict[str, str], *words: str) -> str:
+    write(folder, {**COMMON, ".gitignore": "seed.txt\n", "seed.txt": "", **files})
+    subprocess.run(["git", "init", "-q"], cwd=folder, check=True)
+    home = write(folder.parent / "home", {"seed.txt": ""})
+    done = caller.run(folder, f"--mesh={node.address}", "--mesh-mode=mirror", *words, HOME=str(home))
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+@pytest.mark.parametrize("case", ["file", "marker", "home",
+                                  *(pytest.param(case, marks=pytest.mark.soak) for case in ("import", "skipif"))])
+def test_a_group_moves_here_whole(node: Node, caller: Caller, tmp_path: Path, case: str) -> None:
+    """The loss of test_fill must not cause a failure on the mesh that stops the run."""
+    files = {"test_a.py": FILL.format(*MOVES[case]), "test_z.py": READ}
+    output = run_moving(node, caller, tmp_path / "shop", files, "-n2", "-x")
+    assert "= 3 passed in" in output and "1 ran on 1 node, 2 here" in output, output
+    assert "tied by an xdist_group to a test that runs here: test_z.py::TestIt::test_read" in output, output
+
+
+@pytest.mark.parametrize("case", ["file", "marker"])
+def test_a_module_that_may_not_be_cut_moves_with_its_group(node: Node, caller: Caller, tmp_path: Path,
+                                                           case: str) -> None:
+    files = {"test_a.py": FILL.format(*MOVES[case]), "test_z.py": READ.replace("assert", "assert state.free and")}
+    assert ", 3 here" in run_moving(node, caller, tmp_path / "shop", files)
+
+
+def test_a_group_moves_no_test_that_must_not_run_here(node: Node, caller: Caller, tmp_path: Path) -> None:
+    files = {"test_a.py": FILL.format(*MOVES["marker"]), "test_z.py": FILL.format("", "pass")}
+    output = run_moving(node, caller, tmp_path / "shop", files, "-n2", "--mesh-no-local")
+    assert ", 1 here" in output and "without the local tests of their xdist_group" in output, output
+
+
+def test_dist_splits_no_local_group(node: Node, caller: Caller, tmp_path: Path) -> None:
+    files = {name: module(name[5], before, "db").replace("def ", "@pytest.mark.mesh_local\ndef ")
+             for name, before in (("test_a.py", ""), ("test_c.py", "a"))}
+    files |= {"testmesh.ini": "[testmesh]\ndist = load\n", "test_b.py": FREE}
+    assert "= 10 passed in" in run_moving(node, caller, tmp_path / "shop", files, "-n2", "--mesh-local-parallel")
+
+
+@pytest.mark.parametrize("entry", ["test_a.py", "1:../test_a.py", "1000:test_a.py"])
 def test_a_wrong_entry_is_refused(node: Node, entry: str) -> None:
     response = node.post_zip(zips.of_files({"p/test_a.py": ""}), fields=[options_field({"together": [entry]})])
     assert response.status == 422 and "together" in response.json()["detail"]

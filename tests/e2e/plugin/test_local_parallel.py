@@ -153,7 +153,8 @@ def test_the_number_of_workers_is_that_of_xdist(make: Make) -> None:
 
 @pytest.mark.parametrize("words, units", [
     ("", "a1 a2 a3 b1 b2"), ("--dist=loadfile", "a1,a2,a3 b1,b2"), ("--dist=loadscope", "a1,a2 a3 b1,b2"),
-    ("--dist=loadgroup", "a1 a2 a3,b1 b2"), ("--dist=load --mesh-dist=loadfile", "a1,a2,a3 b1,b2")])
+    ("--dist=loadgroup", "a1 a2 a3,b1 b2"), ("--dist=load --mesh-dist=loadfile", "a1,a2,a3 b1,b2"),
+    ("--dist=loadgroup --mesh-dist=loadfile", "a1,a2,a3,b1,b2")])
 def test_dist_says_which_tests_share_a_worker(make: Make, words: str, units: str) -> None:
     group = "@pytest.mark.xdist_group('shop')\n"
     project = make({"test_a.py": MARKED + "class TestA:\n def test_1(self): note('a1')\n def test_2(self): note('a2')\n"

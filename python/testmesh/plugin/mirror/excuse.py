@@ -10,6 +10,7 @@ import pytest
 from _pytest.skipping import evaluate_skip_marks, evaluate_xfail_marks
 
 SKIP, XFAIL, BROKEN = "s", "x", "b"
+TIED = "is tied by an xdist_group to a test that runs here"
 CURES = "to keep it there, use --mesh-service for a server, a fixture for a file, or ask the operator"
 
 

@@ -5,6 +5,7 @@ secrets, and therefore only their digests are sent. They are in tests.json, with
 
     {"modules": {path: [[rank, flags, function, parameters, position, cases]]},   in the order of their first tests
      "alike": {rank: digest},    the field `alike` of each Identity that has one
+     "units": {rank: number},    the tests that an xdist_group ties to other modules, with their number in "together"
      "read": [path],             other files that the caller collected, with whatever result
      "imported": [path],         the Python modules that every process imports
      "local": [path],            the modules whose tests all have the marker mesh_local

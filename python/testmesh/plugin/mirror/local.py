@@ -2,11 +2,13 @@
 
 Single tests have the marker mesh_local, a skip mark that holds on one side only, or skip themselves on the mesh.
 A module runs here whole and in order if it needs something that only this machine has. The mesh passes its reasons as
-warnings of special categories (runner/harness/handback.py). Each test runs here at most once, and that run counts.
+warnings of special categories (runner/harness/handback.py). Under `--dist loadgroup`, a test takes its unit with it
+(units.py). Each test runs here at most once, and that run counts.
 """
 
 from __future__ import annotations
 
+import functools
 import re
 import time
 from collections import Counter, defaultdict
@@ -19,10 +21,11 @@ from testmesh.plugin import verdict
 from testmesh.plugin.declared import find_settings_folder, read_settings
 from testmesh.plugin.early_failures import is_failure
 from testmesh.plugin.ini import without_comment
-from testmesh.plugin.mirror.excuse import SKIP, describe_missed, excuse_of, explain_sign
+from testmesh.plugin.mirror.excuse import SKIP, TIED, describe_missed, excuse_of, explain_sign
 from testmesh.plugin.mirror.missed import Missed, read_field
 from testmesh.plugin.mirror.serial import SERVED
 from testmesh.plugin.mirror.totals import Totals
+from testmesh.plugin.mirror.units import find_followers
 from testmesh.plugin.mode import join_names
 from testmesh.plugin.remote import Remote
 from testmesh.plugin.verdict import Record
@@ -44,11 +47,6 @@ MODULE = "testmesh.module"
 # The limits of a node other than time, with the option that raises each.
 LIMITS = {"memory": "memory", "processes": "processes", "file": "file-size", "tmp": "disk", "inodes": "disk",
           "output": "output"}
-
-
-def flags_of(item: pytest.Item) -> str | None:
-    """Returns a test's skip or xfail flag ("" for neither) for the mesh, or None if the test must run here."""
-    return None if item.get_closest_marker(MARKER) else excuse_of(item)
 
 
 def why_not_local(config: pytest.Config) -> str | None:
@@ -100,6 +98,23 @@ class LocalRunner:
         self.skipped_twice: set[str] = set()  # those that skip here for the same reason
         self.skipped_here: set[str] = set()
         self.refusals: dict[int, str] = {}  # the error messages of the tests that must not run here, by their id()
+        self.kept: set[int] = set()  # the id() of the tests that are not sent, because their unit runs here
+
+    def keep_groups_here(self, items: list[pytest.Item]) -> None:
+        """Called before the tests are sent. A unit stays here if one of its tests is marked, or its file not sent."""
+        layout, notes = self.remote.layout, self.remote.summary.notes
+        is_sent = functools.cache(lambda path: layout.name(path) in layout.files)
+        followers = find_followers(self.remote, items,
+                                   lambda item: item.get_closest_marker(MARKER) or not is_sent(item.path))
+        prohibition = why_not_local(self.remote.config)
+        self.kept = set() if prohibition else set(map(id, followers))
+        if followers and prohibition:
+            notes += {f"these tests ran without the local tests of their xdist_group, because {prohibition}: "
+                      + join_names(item.nodeid for item in followers)}.difference(notes)
+
+    def flags_of(self, item: pytest.Item) -> str | None:
+        """Returns a test's skip or xfail flag ("" for neither) for the mesh, or None if the test must run here."""
+        return None if item.get_closest_marker(MARKER) or id(item) in self.kept else excuse_of(item)
 
     def take_warnings(self) -> list[tuple[str, str]]:
         """Separates the harness's messages from the warnings of the tests, before those are reported. Returns the kind
@@ -158,8 +173,19 @@ class LocalRunner:
         for item, record in results:
             if is_failure(record) and not remote.is_cut_short:
                 self._follow_sign(item, record)
+        if remote.is_cut_short:
+            moved = {id(item) for item, record in results if is_failure(record) and self.missed.find(record)}
+            tied = self._find_tied(pairs, moved)
+        else:
+            is_complete = not remote.faults and not remote.was_stopped()  # otherwise some tests run nowhere
+            moved = {id(item) for item, record in pairs
+                     if self._is_whole(item) or (not record and (is_complete or self._find_reason(item)))}
+            tied = self._find_tied(pairs, moved)
+            self.reasons.update((item.nodeid, "it " + TIED) for item, _ in pairs if id(item) in tied)
         standing = {}
         for item, record in skips:
+            if id(item) in tied and not remote.is_cut_short:
+                continue
             reason = shorten_reason(remote.translator.localise(record.get("message", "")))
             # The fixtures of a served test would look for its server here, and could damage a real one.
             if may_try and (self._module_of(item) in self.modules or not any(read_field(record, SERVED))):
@@ -169,11 +195,16 @@ class LocalRunner:
         if standing:
             remote.summary.notes.append(describe_standing_skips(standing))
         if remote.is_cut_short:
-            return [(item, None if record and is_failure(record) and self.missed.find(record) else record)
+            return [(item, None if record and is_failure(record) and (id(item) in moved or id(item) in tied) else record)
                     for item, record in pairs]
         self.reasons.update(dict.fromkeys(self.skipped, LONE))
-        return [(item, None if item.nodeid in self.skipped or self._module_of(item) in self.modules else record)
+        return [(item, None if item.nodeid in self.skipped or id(item) in moved or id(item) in tied else record)
                 for item, record in pairs]
+
+    def _find_tied(self, pairs: list[Pair], moved: set[int]) -> set[int]:
+        """Returns the tests that follow the `moved` ones here. Both are given by their id()."""
+        items = [] if why_not_local(self.remote.config) else [item for item, _ in pairs]
+        return set(map(id, find_followers(self.remote, items, lambda item: id(item) in moved)))
 
     def _module_of(self, item: pytest.Item) -> str:
         if item.path not in self.ids:
@@ -183,6 +214,8 @@ class LocalRunner:
     def _find_reason(self, item: pytest.Item) -> str | None:
         if item.get_closest_marker(MARKER):
             return MARKED
+        if id(item) in self.kept:
+            return "it " + TIED
         reasons = (self.reasons.get(node.nodeid) for node in reversed(item.listchain()))
         return self.modules.get(self._module_of(item)) or next(filter(None, reasons), None)
 
@@ -194,7 +227,7 @@ class LocalRunner:
         reasons = {id(item): self._find_reason(item) or why_missing(item) for item in items}
         self.refusals = {id(item): (f"The test cannot run on the mesh, because {reasons[id(item)]}.\n"
                                     f"It runs here only with the marker {MARKER}, because {prohibition}.")
-                         for item in items if prohibition and flags_of(item) not in (None, SKIP)}
+                         for item in items if prohibition and self.flags_of(item) not in (None, SKIP)}
         ran: dict[str, set[str]] = {}  # the ids of tests and modules, by reason
         seconds: dict[str, float] = defaultdict(float)  # by reason
         unmarked: list[pytest.Item] = []  # the tests that run here without the marker, and that no mark skips
@@ -207,7 +240,7 @@ class LocalRunner:
             is_whole = reason != MARKED and self._is_whole(item)
             ran.setdefault(reason, set()).add(self._module_of(item) if is_whole else item.nodeid)
             self.totals.here += 1
-            if flags_of(item) not in (None, SKIP):
+            if self.flags_of(item) not in (None, SKIP):
                 unmarked.append(item)
 
         def run_each() -> Iterator[pytest.Item]:

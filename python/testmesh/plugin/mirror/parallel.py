@@ -19,51 +19,35 @@ from testmesh.plugin.command import Command
 from testmesh.plugin.mirror.identity import CaseCounter
 from testmesh.plugin.mirror.local import MARKER
 from testmesh.plugin.mirror.pool import Pool
+from testmesh.plugin.mirror.units import Unit
 from testmesh.plugin.remote import Remote
 
 OPTION = "--mesh-local-parallel"
 OLDEST_XDIST = (2, 5)
 XDIST_SESSION = ("dsession", "terminaldistreporter")  # the plugins with which xdist runs a session itself
 
-Unit = list[pytest.Item]  # tests that one worker runs, in this order
 
-
-def list_ties(item: pytest.Item, dist: str, is_whole: bool) -> Iterator[Hashable]:
-    """Yields a key for each set of tests that must share a worker with this one."""
-    if is_whole or dist not in (*xdist.DIVIDING, "loadscope", "loadgroup"):
-        yield item.path
-    if dist == "loadscope":
-        yield item.nodeid.partition("[")[0].rpartition("::")[0]
-    if dist == "loadgroup":
-        yield from groups.list_names(item)
-
-
-def divide(items: list[pytest.Item], dist: str, is_whole: Callable[[pytest.Item], bool]) -> list[Unit]:
+def divide(items: list[pytest.Item], dist: str, has_groups: bool,
+           is_whole: Callable[[pytest.Item], bool]) -> list[Unit]:
     """Divides the items as xdist's --dist would, except that the modules of `is_whole` stay together. The units with
     the most tests come first."""
-    parents = list(range(len(items)))  # a disjoint-set forest
-    first: dict[Hashable, int] = {}
 
-    def find_root(at: int) -> int:
-        while parents[at] != at:
-            parents[at] = parents[parents[at]]
-            at = parents[at]
-        return at
+    def list_ties(item: pytest.Item) -> Iterator[Hashable]:
+        if is_whole(item) or dist not in (*xdist.DIVIDING, "loadscope"):
+            yield item.path
+        if dist == "loadscope":
+            yield item.nodeid.partition("[")[0].rpartition("::")[0]
+        if has_groups:
+            yield from groups.list_names(item)
 
-    for at, item in enumerate(items):
-        for tie in list_ties(item, dist, is_whole(item)):
-            parents[find_root(at)] = find_root(first.setdefault(tie, at))
-    units: dict[int, Unit] = {}
-    for at, item in enumerate(items):
-        units.setdefault(find_root(at), []).append(item)
-    return sorted(units.values(), key=len, reverse=True)
+    return sorted(groups.divide(items, list_ties), key=len, reverse=True)
 
 
-def find_early(items: list[pytest.Item], dist: str) -> list[Unit]:
+def find_early(items: list[pytest.Item], dist: str, has_groups: bool) -> list[Unit]:
     """Returns the units that no test can join which the mesh hands back. Any module with an unmarked test may have to
     run here whole."""
     unmarked = {item.path for item in items if not item.get_closest_marker(MARKER)}
-    return [unit for unit in divide(items, dist, lambda item: item.path in unmarked)
+    return [unit for unit in divide(items, dist, has_groups, lambda item: item.path in unmarked)
             if not any(item.path in unmarked for item in unit)]
 
 
@@ -80,6 +64,7 @@ class Parallel:
         self.is_wanted = False
         self.count = 0  # the most workers at a time; 0 if local tests run in this process
         self.dist = ""
+        self.has_groups = False
         self.obstacle = ""  # why the option has no effect
         self.variables: dict[str, str] = {}  # the environment that xdist would give its workers
         self.early: list[Unit] | None = None  # None until the mesh has the evaluation
@@ -91,7 +76,8 @@ class Parallel:
         self.is_wanted = option.mesh_local_parallel
         if not self.is_wanted:
             return
-        self.dist = option.mesh_dist or xdist.read_setting(config) or "".join(command.values("--dist")[-1:]) or "load"
+        self.dist = option.mesh_dist or xdist.read_setting(config) or xdist.read_mode(command)
+        self.has_groups = xdist.has_groups(command)
         version = getattr(sys.modules.get("xdist"), "__version__", "")
         if not hasattr(option, "numprocesses"):
             self.obstacle = "pytest-xdist is not installed here, or is disabled"
@@ -172,7 +158,7 @@ class Parallel:
         """Starts the marked tests after the upload, so that they cannot change it. Returns False once they have ended
         the session, as with -x."""
         if self.early is None:
-            self.early = find_early(self.session.items, self.dist)
+            self.early = find_early(self.session.items, self.dist, self.has_groups)
             if self.early:
                 self._start(self.early)
         return not (self.pool and self.pool.is_stopped)
@@ -193,7 +179,7 @@ class Parallel:
             yield from self.pool.report()
             self._close()
         if items:
-            yield from self._start(divide(items, self.dist, is_whole)).report()
+            yield from self._start(divide(items, self.dist, self.has_groups, is_whole)).report()
 
     def run_all(self) -> bool:
         """Runs the whole suite after running() has found no node for it, since a controller may lack the set-up for

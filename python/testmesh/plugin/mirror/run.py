@@ -12,9 +12,10 @@ import pytest
 
 from testmesh.plugin import signals, verdict
 from testmesh.plugin.early_failures import is_failure
+from testmesh.plugin.mirror import units
 from testmesh.plugin.mirror.files import Files
 from testmesh.plugin.mirror.import_path import read_initial_path
-from testmesh.plugin.mirror.local import LocalRunner, Pair, flags_of
+from testmesh.plugin.mirror.local import LocalRunner, Pair
 from testmesh.plugin.mirror.packages import NewPlan, Packages
 from testmesh.plugin.mirror.parallel import Parallel
 from testmesh.plugin.mirror.playback import Playback
@@ -76,12 +77,16 @@ class Mirror:
             remote.evaluation.tell_handed_back(remote.results.document, self.totals.here - len(local.skipped_twice))
 
     def _describe(self, session: pytest.Session, remote: Remote, upload: Upload, packages: Packages,
-                  present: set[str]) -> bool:
+                  local: LocalRunner) -> bool:
         """Adds the packages, the files and the tests of this machine to the request. Returns whether it has a test."""
         remote.options["mirror"] = True
         packages.describe(upload)
-        self.files.describe(remote, upload, packages.withheld_modules(), packages.withheld_files(), present)
-        listed = self.tests.describe(session.items, remote.layout, flags_of)
+        self.files.describe(remote, upload, packages.withheld_modules(), packages.withheld_files(),
+                            set(local.missed.present))
+        local.keep_groups_here(session.items)
+        listed = self.tests.describe(session.items, remote.layout, local.flags_of)
+        listed["units"] = units.link(remote, session.items,
+                                     {row[0] for rows in listed["modules"].values() for row in rows})
         upload.add_json("tests.json", listed)
         # The mesh counts a module that skips itself as one test.
         remote.options["collected"] = len(session.items) + sum(not rows for rows in listed["modules"].values())
@@ -98,7 +103,7 @@ class Mirror:
         try:
             while True:
                 present = set(local.missed.present)
-                if not self._describe(session, remote, upload, packages, present):
+                if not self._describe(session, remote, upload, packages, local):
                     return
                 self.files.check_here(remote)
                 try:
