@@ -25,7 +25,7 @@ class Detect:
     def __init__(self, remote: Remote) -> None:
         self.remote, self.config = remote, remote.config
         self.tests: list[Record] = []
-        self.collects_more = False  # another file sorts after the last one that could not be collected
+        self.collects_more = False  # a file or folder follows the last file that could not be collected
 
     def collect(self, session: pytest.Session) -> None:
         remote, ordering = self.remote, self.remote.ordering
@@ -59,6 +59,9 @@ class Detect:
         broken = [record["module"].split("/") for record in tests
                   if is_collector(record) and record["outcome"] == "error"]
         self.collects_more = bool(broken) and any(path.split("/") > max(broken) for path in verdict.modules(document))
+        if self.remote.stops_itself:  # that pytest has also seen the folders without tests
+            self.collects_more |= any(module.get("exit_code") == pytest.ExitCode.TESTS_FAILED
+                                      for module in verdict.modules(document).values())
         if left_out:
             self.config.hook.pytest_deselected(items=[SimpleNamespace(nodeid="") for _ in range(left_out)])
         self._report_warnings(warned)

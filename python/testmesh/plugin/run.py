@@ -304,11 +304,14 @@ class MeshRun:
             else:
                 self.summary.notes.append(repair)
         add_faults_to_junit(self.config, [(fault.message, self._localise(fault.detail)) for fault in faults])
+        if faults:  # hooks must see the status that plain pytest would have
+            least = exitstatus if exitstatus == pytest.ExitCode.INTERRUPTED else 0
+            session.exitstatus = exitstatus = max(least, *(fault.code for fault in faults))
         yield
         if self.mirror and session.exitstatus not in (pytest.ExitCode.OK, exitstatus):
             return
         if faults:
-            session.exitstatus = max(fault.code for fault in faults)
+            session.exitstatus = exitstatus
         elif exitstatus != pytest.ExitCode.NO_TESTS_COLLECTED and self.detect and self.detect.remote.evaluation.id:
             session.exitstatus = exitstatus
 

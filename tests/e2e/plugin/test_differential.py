@@ -29,7 +29,9 @@ pytestmark = pytest.mark.ci
 RARE = (54, 55, 137, 154, 471)  # --maxfail, ends in a teardown, a broken folder without tests
 CHOSEN = os.environ.get("TESTMESH_SUITES")
 SEEDS = range(*map(int, CHOSEN.split(":"))) if CHOSEN else (*range(30), *RARE)
-DIVIDED_SEEDS = SEEDS if CHOSEN else range(60 if FULL else 2)
+# -x before a folder without tests; the teardown after a skip that is tried here; a hook that sees pytest.exit()'s code
+ONCE_WRONG = (("detect", 1059), ("mirror", 1058), ("mirror", 1071))
+DIVIDED_SEEDS = SEEDS if CHOSEN else (*range(60), 1071) if FULL else range(2)  # 1071: a fault beside a broken module
 MIRRORED_SEEDS = SEEDS if CHOSEN else range(60 if FULL else 1)
 VERSIONS = ("8.14.0", "10.1.0", None)  # of more-itertools; the first has no batched()
 MACHINE = ("pass", "pass", "pass", "pytest.skip('everywhere')", "assert not glob.glob('../contracts/*')",
@@ -85,7 +87,8 @@ def passed(reports: list[Report]) -> set[str]:
 
 @pytest.mark.parametrize("mode, seed", [*(("detect", seed) for seed in SEEDS[:5]),
                                         *(("detect", seed) for seed in SEEDS[5 if FULL or CHOSEN else 20:]),
-                                        *(("mirror", seed) for seed in (SEEDS if FULL or CHOSEN else RARE[:2]))])
+                                        *(("mirror", seed) for seed in (SEEDS if FULL or CHOSEN else RARE[:2])),
+                                        *(() if CHOSEN else ONCE_WRONG)])
 def test_a_suite_is_judged_as_pytest_judges_it(node, tmp_path, mode, seed):
     suite = Suite(seed)
     folder = write(tmp_path / "suite", suite.files)
@@ -287,10 +290,7 @@ def test_a_short_suite_is_judged_as_pytest_judges_it(node: Node, xdist_caller: C
     told = f"{words} {mode}\n{plain.stdout}{plain.stderr}\n{meshed.stdout}{meshed.stderr}"
     assert "the mesh failed" not in meshed.stdout + meshed.stderr, told
     if has_reached_the_end(plain):
-        # A test that skips itself is tried here too, where its wider fixtures end with it (docs/reference/mirror.md).
-        skipped = {report[0] for report in expected if report[2] == "skipped"}
-        of_trials = {report for report in found if report[0] in skipped and report[1] == "teardown"} - set(expected)
-        assert outcomes(found) - of_trials == outcomes(expected), told
+        assert outcomes(found) == outcomes(expected), told
     if "--mesh-lenient" not in mode:
         assert meshed.returncode == plain.returncode if has_reached_the_end(plain) else meshed.returncode != 0, told
 

@@ -97,6 +97,7 @@ class LocalRunner:
         self.skipped: dict[str, str] = {}  # the reasons of the tests that skipped themselves on the mesh, and run here
         self.skipped_twice: set[str] = set()  # those that skip here for the same reason
         self.skipped_here: set[str] = set()
+        self.has_only_skipped = True  # every test that has ended here is in `skipped_twice`
         self.refusals: dict[int, str] = {}  # the error messages of the tests that must not run here, by their id()
         self.kept: set[int] = set()  # the id() of the tests that are not sent, because their unit runs here
 
@@ -300,7 +301,10 @@ class LocalRunner:
             summary.notes.append("if the local tests can run at the same time, --mesh-local-parallel with "
                                  "pytest-xdist's -n shortens the run")
 
+    @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        """While the tests here have only repeated their skips, the teardowns on the mesh count instead of theirs: here
+        a shared fixture ends without its other tests."""
         is_skip = report.skipped and not hasattr(report, "wasxfail") and not hasattr(report, "context")  # no subtest
         reason = report.longrepr[2] if isinstance(report.longrepr, tuple) else ""
         if is_skip:
@@ -308,6 +312,10 @@ class LocalRunner:
         if is_skip and report.nodeid in self.skipped and \
                 is_same_reason(self.skipped[report.nodeid], shorten_reason(reason)):
             self.skipped_twice.add(report.nodeid)
+        if report.when == "teardown":
+            self.has_only_skipped &= report.nodeid in self.skipped_twice
+            if report.failed and self.has_only_skipped:
+                report.outcome, report.longrepr = "passed", None
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_setup(self, item: pytest.Item) -> None:
