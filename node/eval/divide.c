@@ -169,16 +169,18 @@ static uint64_t find_share_ms(const struct executor *executor, const struct doc 
 
 /* Limits for the parts of one file. */
 struct limits {
+    uint8_t first; /* the earlier slices are parts already, each of a bond */
     uint64_t share_ms;
     size_t count;
     size_t min_dealt; /* the fewest parts of a file without known times; at most `count` */
 };
 
-/* Writes the parts for the file's slices from `first` on to `ranges`, and returns their number. */
+/* Writes the parts for the file's slices from `limits.first` on, and returns their number. */
 static size_t cut_file(const struct executor *executor, const struct doc *doc,
-                       const struct doc_plan *plan, size_t m, uint8_t first, struct limits limits,
+                       const struct doc_plan *plan, size_t m, struct limits limits,
                        struct slices *ranges)
 {
+    uint8_t first = limits.first;
     bool is_measured;
     uint32_t file_ms = divide_estimate_ms(executor, doc, plan, m, &is_measured);
     uint64_t part_ms = is_measured && limits.share_ms < PART_MS ? PART_MS : limits.share_ms;
@@ -221,8 +223,9 @@ static void divide_files(struct executor *executor, const struct doc *doc, struc
         size_t bonds = doc_options_count_bonds(&doc->req->options, plan->modules[m].path);
         uint8_t first = bonds > 0 ? (uint8_t)(u64_min(u64_min(bonds, SLICES), parts_left) - 1) : 0;
         parts_left -= first;
-        struct limits limits = {share_ms, u64_min(slots, parts_left), u64_min(dealt, parts_left)};
-        size_t parts = first + cut_file(executor, doc, plan, m, first, limits, ranges);
+        struct limits limits = {first, share_ms, u64_min(slots, parts_left),
+                                u64_min(dealt, parts_left)};
+        size_t parts = first + cut_file(executor, doc, plan, m, limits, ranges);
         out->modules =
             mem_grow(out->modules, &module_capacity, count + parts, sizeof *out->modules);
         out->slices = mem_grow(out->slices, &slice_capacity, count + parts, sizeof *out->slices);

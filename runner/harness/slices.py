@@ -5,8 +5,8 @@ process collects the whole file, puts the tests into slices in the same way, and
 that assignment goes to the node, which compares it between the parts.
 
 Slices normally follow the order of the source. A file without known times is dealt like cards instead, because slow
-tests are often neighbours. Tests that must share a process with tests of other files take the first slices, one for each
-such unit (node/doc/doc_options.h).
+tests are often neighbours. Tests that must share a process with tests of other files take the first slices, one for
+each such unit (node/doc/doc_options.h).
 """
 from __future__ import annotations
 

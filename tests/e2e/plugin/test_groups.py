@@ -145,8 +145,8 @@ def test_groups_that_share_modules_have_a_process_each(caller: Caller, tmp_path:
 
 @pytest.mark.soak
 def test_too_many_parts_leave_the_modules_whole(node: Node, caller: Caller, tmp_path: Path) -> None:
-    text = ("import pytest, state\n@pytest.mark.parametrize('n', [pytest.param(n, marks=pytest.mark.xdist_group(str(n)))"
-            " for n in range(70)])\ndef test_it(n): ")
+    text = ("import pytest, state\n@pytest.mark.parametrize('n', "
+            "[pytest.param(n, marks=pytest.mark.xdist_group(str(n))) for n in range(70)])\ndef test_it(n): ")
     write(tmp_path, {**COMMON, "test_a.py": text + "state.ran += f'<{n}>'\n",
                      "test_c.py": text + "assert f'<{n}>' in state.ran\n"})
     done = caller.run(tmp_path, f"--mesh={node.address}", "--mesh-mode=mirror", "-n2")
@@ -158,7 +158,8 @@ READ = ("import pytest, state\ndef test_free(): state.free = 1\nclass TestIt:\n"
         "    pytestmark = pytest.mark.xdist_group('db')\n    def test_read(self): assert state.ran == 'a'\n")
 # What precedes test_fill, and its first statement.
 MOVES = {"file": ("", "open('seed.txt').close()"), "import": ("open('seed.txt').close()\n", "pass"),
-         "marker": ("@pytest.mark.mesh_local\n", "pass"), "home": ("", "open(os.path.expanduser('~/seed.txt')).close()"),
+         "marker": ("@pytest.mark.mesh_local\n", "pass"),
+         "home": ("", "open(os.path.expanduser('~/seed.txt')).close()"),
          "skipif": ("@pytest.mark.skipif(not os.path.exists(os.path.expanduser('~/seed.txt')), reason='')\n", "pass")}
 
 

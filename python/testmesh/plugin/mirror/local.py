@@ -183,6 +183,7 @@ class LocalRunner:
                      if self._is_whole(item) or (not record and (is_complete or self._find_reason(item)))}
             tied = self._find_tied(pairs, moved)
             self.reasons.update((item.nodeid, "it " + TIED) for item, _ in pairs if id(item) in tied)
+        moved |= tied
         standing = {}
         for item, record in skips:
             if id(item) in tied and not remote.is_cut_short:
@@ -196,11 +197,10 @@ class LocalRunner:
         if standing:
             remote.summary.notes.append(describe_standing_skips(standing))
         if remote.is_cut_short:
-            return [(item, None if record and is_failure(record) and (id(item) in moved or id(item) in tied) else record)
+            return [(item, None if record and is_failure(record) and id(item) in moved else record)
                     for item, record in pairs]
         self.reasons.update(dict.fromkeys(self.skipped, LONE))
-        return [(item, None if item.nodeid in self.skipped or id(item) in moved or id(item) in tied else record)
-                for item, record in pairs]
+        return [(item, None if item.nodeid in self.skipped or id(item) in moved else record) for item, record in pairs]
 
     def _find_tied(self, pairs: list[Pair], moved: set[int]) -> set[int]:
         """Returns the tests that follow the `moved` ones here. Both are given by their id()."""
