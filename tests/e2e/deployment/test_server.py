@@ -213,7 +213,7 @@ def test_three_machines_follow_the_operators_pages(server: Machine) -> None:
     server.inside.wait(lambda: len({server.get("/ping") for _ in range(6)}) == 3, "nginx uses all nodes")
     assert all("passed" in server.get("/stats") for _ in range(12)) and " has other " not in server.run("testmesh mesh")
 
-    second.run(*read_commands("Upgrading", "upgrading"))
+    second.run("".join(read_commands("systemd", "upgrading")))
     second.run("testmesh drain --data /var/lib/testmesh")
     upload = f'curl -fsS -H "Authorization: Bearer $TESTMESH_TOKEN" -F file=@tests/test_calc.py {URL}/evaluation\n'
     server.run(upload * 6)
