@@ -72,7 +72,7 @@ detect_ip() {
 
 # take_options WORD…: sets exposure, token_file and key; what is no option goes to `words`.
 take_options() {
-    exposure='' token_file=${TESTMESH_TOKEN_FILE:-} key='' words=()
+    exposure='' stored_tokens='' token_file=${TESTMESH_TOKEN_FILE:-} key='' words=()
     [[ -z ${TESTMESH_OPEN:-} ]] || exposure=open
     while [[ $# -gt 0 ]]; do
         case $1 in
@@ -133,20 +133,24 @@ build_images() {
     sed -nE 's|.*(    \(Python [0-9. ]+ could not be installed).*|\1 in the image; see docs/operators/docker.md)|p' "$log"
 }
 
-# put_secret VOLUME NAME: from standard input into a volume that only nodes see.
-put_secret() {
-    docker run --rm -i --network none -v "$1:/var/lib/testmesh-secrets" "$TESTMESH_IMAGE" put "$2"
+# copy_secret put|get VOLUME NAME: copies between standard input or output and a volume that only nodes see.
+copy_secret() {
+    docker run --rm -i --network none -v "$2:/var/lib/testmesh-secrets" "$TESTMESH_IMAGE" "$1" "$3"
 }
 
-# put_secrets VOLUME: the key and the tokens that were asked for; a key that is there stays. It is
-# called in a list, where a command that fails does not end the script.
+# put_secrets VOLUME: stores the key and the tokens that were given. Earlier ones stay otherwise, except
+# that --open removes the tokens. It is called in a list, where a failed command does not end the script.
 put_secrets() {
     if [[ -n $key ]]; then
-        put_secret "$1" cluster.key <"$key" || return
+        copy_secret put "$1" cluster.key <"$key" || return
     elif [[ -n ${TESTMESH_CLUSTER_KEY:-} ]]; then
-        put_secret "$1" cluster.key <<<"$TESTMESH_CLUSTER_KEY" || return
+        copy_secret put "$1" cluster.key <<<"$TESTMESH_CLUSTER_KEY" || return
     fi
-    put_secret "$1" tokens <"${token_file:-/dev/null}"
+    if [[ -n $exposure ]]; then
+        copy_secret put "$1" tokens <"${token_file:-/dev/null}"
+    else
+        stored_tokens=$(copy_secret get "$1" tokens </dev/null 2>/dev/null) || true # a new volume has none
+    fi
 }
 
 # ---- the stack ------------------------------------------------------------------------------------
@@ -183,7 +187,7 @@ wait_stack() {
 # The first token that may see the mesh and run the examples.
 staff_token() {
     awk '{ sub(/\r$/, "") } NF && $1 !~ /^#/ && (!/[ \t]scope=/ || /[ \t]scope=[a-z,]*evaluate/) { print $1; exit }' \
-        "${token_file:-/dev/null}"
+        "${token_file:--}" <<<"${stored_tokens:-}"
 }
 
 stack_members() {

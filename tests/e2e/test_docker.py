@@ -294,6 +294,11 @@ def test_the_printed_client_grades_a_class_with_a_token_of_the_manual(stack, tmp
     assert ",16.00,4,1," in (folder / "marks.csv").read_text()
 
 
+def test_a_restart_without_options_keeps_the_tokens(stack):
+    stack.boot("docker")
+    assert stack.get("/network").status == 401
+
+
 def test_it_goes_without_a_trace(stack):
     assert stack.left()
     stack.boot("docker-stop", "--volumes")

@@ -106,9 +106,9 @@ def test_words_that_make_no_sense(words, verb):
 def test_the_stack_stays_on_the_loopback_and_an_earlier_one_ends_first(words):
     code, said, calls = words.run("docker", TESTMESH_CLUSTER_KEY=KEY, FAKE_UP="1")
     assert code == 1 and "the stack did not start" in said  # as far as there can be one without an engine
-    order = [re.search(r"\b(build|down|up --no-start|put cluster.key|put tokens|up -d)(?!\S)", call)[1]
+    order = [re.search(r"\b(build|down|up --no-start|put cluster.key|get tokens|up -d)(?!\S)", call)[1]
              for call in calls]
-    assert order == ["build", "down", "up --no-start", "put cluster.key", "put tokens", "up -d"]
+    assert order == ["build", "down", "up --no-start", "put cluster.key", "get tokens", "up -d"]  # they stay
     assert all(call.endswith(f"[127.0.0.1  {words.first + 3} {words.first + 4}]")
                for call in calls if call.startswith("compose"))
     keys = [call for call in calls if KEY in call]
