@@ -1,4 +1,57 @@
-/* What the checker remembers, and the truth of what ran. docs/internals/testing.md lists what must hold.
+/* What the checker remembers, and the truth of what ran.
+ *
+ * These are the rules that the checker enforces. Search tests/sim/ for a rule's id to see its exact
+ * conditions. They allow for the gaps with tokens in docs/internals/protocol.md, "Known gaps".
+ *
+ *   I1, I2    After a 202 with k replicas, k nodes have stored the evaluation, and it exists as
+ *             long as one of them does.
+ *   I3, I4    Every module ends with exactly one result, which comes from a run that ended that
+ *             way.
+ *   I5        Stored records can be read again.
+ *   I6        No work is handed out under an old ballot or without a majority. A promise is stored
+ *             before it is given, and is kept.
+ *   I7        A ballot has one final result, which has a majority or is provisional.
+ *   I8        Only a provisional result is ever replaced, and all nodes get the committed one.
+ *   I9        A node never shows fewer completed modules than before, even after a restart.
+ *   I12       A node uses no more slots than it has, and runs each attempt once.
+ *   I13       No node reports an incarnation that never existed.
+ *   I14, I15  All messages have a valid size and encoding, and a changed datagram is refused.
+ *   I16       A seed has the same hash in every process and build.
+ *   I17, I18  Only a leader clones, and only the replicas and the accepting node get the token.
+ *   I19       Results belong to the commit and the files of their plan.
+ *   I20       When a result is first stored, two nodes have its details, unless there is no second
+ *             node.
+ *   I22       A stress test counts the first batch that fails.
+ *   I23, I24  A deleted evaluation disappears from all nodes, and nothing else is deleted before it
+ *             expires.
+ *   I25       The results of a project come from one version of Python.
+ *   I26       A divided module counts each test once.
+ *   I28       Results and files survive the replacement of all nodes.
+ *   I29       An acknowledged evaluation is cancelled only on request, and no id is accepted twice.
+ *   I30       A leader without a majority holds back a fault of the mesh, and such a fault never
+ *             replaces a plan that worked.
+ *   I31       A read shows all that other nodes have shown, and waits for a silent peer only once.
+ *   I32       Stopped, dead and retired members cause the right refusals and warnings, also after a
+ *             restart.
+ *   I33       The results with one list of packages come from one set of versions.
+ *   I34       A short suite stays in one session, also after a loss, and a long one is divided.
+ *   M1 to M3  Leader, queue and agent are consistent after every step (node/own/invariants.c,
+ *             loadbalance/invariants.c).
+ *   A1 to A3  All nodes agree on an assignment. No attempt or change is lost, limits hold, and
+ *             clocks do not reorder attempts.
+ *   W1 to W3  A worker is never a replica, has no results of other nodes, and forgets final
+ *             evaluations.
+ *   L1, L3    After the faults, all nodes have the same documents and see exactly the live members.
+ *   L2        Every accepted evaluation ends, and so does every drain.
+ *   L4        No module waits for 25 s while all slots are idle.
+ *   L5        Live replicas have the sources until the end, and no token is stored afterwards.
+ *   L6, L7    Every file of a final evaluation is on three nodes, and lost documents and files are
+ *             restored.
+ *   L8        A node catches up, and then has everything that its live peers had at its start.
+ *   L9, L10   All nodes give a retry the same evaluation, the warning about stale data ends, and
+ *             successors retire their predecessors.
+ *   L11       A hanging suite or a slow installation starves no other evaluation, and a wait has a
+ *             reason.
  */
 #include "tests/sim/check_inner.h"
 #include "tests/sim/jobs.h"

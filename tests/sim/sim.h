@@ -11,7 +11,7 @@
  *   session.c modules, those of a slot one after the other
  *   load.c    users who submit, poll, cancel                            cloner.c  repositories
  *   faults.c  what goes wrong                                           chart.c   --trace
- *   check.c   what must hold (docs/internals/testing.md has the list)
+ *   check.c   what must hold, with the list of rules
  *
  * (Swarm testing: Groce et al. 2012. The method is FoundationDB's and TigerBeetle's.) */
 #ifndef TESTS_SIM_SIM_H

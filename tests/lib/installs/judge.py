@@ -1,4 +1,24 @@
-"""Decides whether the results of a scenario are right. No I/O."""
+"""Decides whether the results of a scenario are right. No I/O.
+
+These are the faults that it reports, each with the rule that was broken:
+
+* wrong versions: A fresh installation on a fit node could have chosen them within the last day, or when the assignment
+  was checked. A list that is new to the mesh gets the current versions. Older versions need the note of a slow or
+  failed renewal. Beside an instructor's list, only the student's pins that count apply.
+* wrong mark: The mark follows from the versions.
+* wrong note on pins: The note "ignored-pins" quotes each pin that the versions violate, unless it is the version of the
+  instructor's set. It quotes no == pin that they meet.
+* wrong verdict: A project's own tests count as repaired exactly if pip refuses its list.
+* no mark without a fault: Only an unfit node, an outage, a deletion or a release that breaks pytest excuses a missing
+  mark. On a single node, an attempt must replace a deleted version if the instructor's list allows it.
+* zero: A release that breaks pytest gives 0 only to a project that has added a package and has no earlier choice.
+* no note: If the only node is unfit, its result counts but has a note.
+* unequal marks: Equal projects get equal marks within an evaluation or assignment. On several nodes, a change of the
+  index may separate attempts that list their own packages.
+* unequal instructor's packages: All students start from one resolution of the instructor's list.
+
+tests/it/tools/test_install_judge.py compares the resolver with uv, and tests the judge with small histories.
+"""
 from __future__ import annotations
 
 import copy
