@@ -119,8 +119,8 @@ static const struct opt_row rows[] = {
      .offset = offsetof(struct run_options, strict_requirements)},
     {.flag = "strict",
      .type = OPT_BOOL,
-     .help = "Judge as pytest does: a package that cannot be installed, a failed build or an "
-             "error at Python's exit fails the run, and an instructor's test gets no run alone",
+     .help = "Make no repairs: a package that cannot be installed, a failed build or a crash at "
+             "Python's exit counts as an error, and an instructor's test gets no run alone",
      .offset = offsetof(struct run_options, strict)},
     {.flag = "independent",
      .type = OPT_BOOL,

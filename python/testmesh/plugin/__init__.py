@@ -36,7 +36,7 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
     group.addoption("--mesh-local-parallel", action="store_true",
                     help="with -n, run the tests that must run here on that many workers of pytest-xdist")
     group.addoption("--mesh-lenient", action="store_true",
-                    help="judge as for marks: replace packages that cannot be installed, and ignore errors at exit")
+                    help="run as `testmesh run` does: repair the set-up, such as packages that cannot be installed")
     group.addoption("--mesh-independent", action="store_true",
                     help="each module can run by itself: divide the suite at once, import no other test modules, "
                          "and repeat no failure")
