@@ -12,6 +12,7 @@
 #include <event2/event.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define POLL_NS         50000000L
@@ -32,9 +33,17 @@ static bool is_told_to_stop(long wait_ns)
     return sigtimedwait(&set, NULL, &(struct timespec){.tv_nsec = wait_ns}) > 0;
 }
 
+static bool can_read_again(const char *path)
+{
+    struct stat st;
+    return !path || (stat(path, &st) == 0 && S_ISREG(st.st_mode));
+}
+
 bool restart_is_allowed(const struct node_options *options)
 {
-    return options->worker || !str_ends_with(options->listen.items[0], ":0");
+    return (options->worker || !str_ends_with(options->listen.items[0], ":0")) &&
+           can_read_again(options->config) && can_read_again(options->token_file) &&
+           can_read_again(options->key_file);
 }
 
 void restart_hold_signals(void)

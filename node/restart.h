@@ -7,7 +7,8 @@
 #include "node/options.h"
 
 /* Says whether the node may wait and restart. A full node on port 0 may not: it would come back at
- * another address, and the command that started it is waiting for it. */
+ * another address, and the command that started it is waiting for it. Nor may a node whose
+ * configuration, tokens or keys came from a pipe or a deleted file: it would lose them. */
 bool restart_is_allowed(const struct node_options *options);
 
 /* Call it when the event loop has ended for a restart. SIGTERM and SIGINT then stay pending for the

@@ -122,6 +122,20 @@ def test_a_node_without_a_fixed_port_does_not_wait(disk: SmallDisk) -> None:
     assert subprocess.run(words, env=environment(), capture_output=True, timeout=HANG_S).returncode == 1
 
 
+@pytest.mark.parametrize("option", ["--config <(echo slots = 1)", f"--token-file <(echo {STAFF})"])
+def test_a_node_that_has_read_a_pipe_does_not_wait(disk: SmallDisk, option: str) -> None:
+    """It would find the pipe empty, and might come back without its tokens."""
+    disk.fill()
+    command = f'exec "$0" node --listen 127.0.0.1:{free_ports(1)[0]} --data "$1" {option}'
+    with subprocess.Popen(["bash", "-c", command, PROGRAM, disk.folder], env=environment(), text=True,
+                          stderr=subprocess.PIPE) as process:
+        assert process.stderr
+        waits = any("disk_full" in line for line in process.stderr)
+        if waits:
+            process.terminate()
+    assert (waits, process.returncode) == (False, 1)
+
+
 def test_a_stalled_reader_of_the_log(tmp_path: Path) -> None:
     """The pipe is full before the node starts, as after a restart. tests/it/base has other readers."""
     fifo = tmp_path / "fifo"
