@@ -13,7 +13,7 @@ import shutil
 import signal
 from typing import Any, Iterator, NoReturn
 
-from . import AFTER_PUBLISHED, HIDDEN, Case, Failure, Found, Job, Module, Tree, decode
+from . import AFTER_PUBLISHED, HIDDEN, Case, Failure, Found, Job, Module, Refusal, Tree, decode
 from . import _gradescope, _results, _shell, gradescope
 from ._expected import Expected
 from ._gradescope import HOME, SCRIPT
@@ -39,6 +39,9 @@ def survey(tree: Tree) -> Found | None:
     expected = Expected(tree) if gradescope.is_used(tree) else None
     weights = expected.find_maximum(route.script) if expected and not (maximum or tree.has_solution) else None
     text = tree.text(route.script)
+    garbled = not text.startswith("\x7fELF") and explain_garbled(text)
+    if garbled:
+        raise Refusal(garbled)
     packages, warnings, is_complete = _gradescope.read_setup(tree, route.script)
     pythons = sorted(set(PYTHONS.findall(text)))
     if pythons:
@@ -137,10 +140,19 @@ def lay_out_home(job: Job, module: Module) -> None:
         copy.write(script if script.startswith(b"\x7fELF") else normalise_script(script))
 
 
+def explain_garbled(script: str) -> str:
+    """Returns a message if a decoded script had an invalid byte outside of its comments, or else ""."""
+    before, found, _ = re.sub(r"""(?m)(^[ \t]*#.*|[ \t]#[^"'\n]*)$""", "", script).partition("\ufffd")
+    return found and "%s: line %d is not UTF-8; save the file as UTF-8" % (SCRIPT, before.count("\n") + 1)
+
+
 def normalise_script(script: bytes) -> bytes:
     """Gives a script Unix line ends, and a line for Bash unless it names an interpreter. Absolute paths of Python are
-    removed, because only the Python on PATH has the tests' packages."""
+    removed, because only the Python on PATH has the tests' packages. Raises ValueError for a garbled script, which
+    an earlier release may have stored."""
     text = decode(script)
+    if explain_garbled(text):
+        raise ValueError(explain_garbled(text))
     text = re.sub(r"\A#! */usr/(local/)?bin/(?=python)", "#!/usr/bin/env ", text)
     text = re.sub(r"/usr/(local/)?bin/(?=python(3[\d.]*)?\s)", "", text)
     return (text if text.startswith("#!") else "#!/bin/bash\n" + text).encode()

@@ -198,6 +198,7 @@ def survey(tree: Tree) -> Found | None:
         raise Refusal("there are nbgrader notebooks in both %s/ and %s/; send the source folder of one assignment"
                       % (folder or ".", others[0]))
     for path, notebook in tested.items():
+        tree.exact_text(path)
         check_cells(path, notebook)
     code = [source for notebook in tested.values() for source in notebook.code]
     usable = find_helpers(readable, folder, code)

@@ -148,6 +148,7 @@ def survey(tree: Tree) -> Found | None:
     elif with_tests[1:]:
         raise Refusal("both %s and %s have tests of otter-grader; send only one" % tuple(with_tests[:2]))
     else:
+        tree.exact_text(with_tests[0])
         questions = {key: _otter_tests.read("%s, test %s," % (with_tests[0], key), test)
                      for key, test in sorted(tests_in(notebooks[with_tests[0]]).items())}
     return describe_autograder(tree, folder, files, questions, notebooks)

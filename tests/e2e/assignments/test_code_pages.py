@@ -15,6 +15,10 @@ TESTS = {"test_calc.py": "import calc\ndef test_add(): assert calc.add(1, 2) == 
 CALC = {"calc.py": "def add(a, b): return a + b\n"}
 NAMES = ["Иван Тестов", "Ольга Примерова"]
 COMMENT = "Błędne wcięcia, zmień nazwę"
+NBGRADER = """{"cells": [{"cell_type": "code", "metadata": {"nbgrader": {"grade": true, "grade_id": "a", "points": 1}},
+    "source": "assert word == 'olá'"}]}"""
+OTTER = """{"cells": [], "metadata": {"otter": {"OK_FORMAT": true, "tests": {"q1": {"name": "q1", "suites": [
+    {"cases": [{"code": ">>> word == 'olá'\\nTrue"}]}]}}}}}"""
 
 
 @pytest.fixture(name="school", scope="module")
@@ -100,7 +104,10 @@ def test_settings_that_are_not_ambiguous(school: Node, settings: bytes) -> None:
 
 @pytest.mark.parametrize("name, files", [
     ("1.out", {"testmesh.ini": "pairs = yes", "1.in": "1\n", "1.out": "1\nOlá\n"}),
-    ("test_a.txt", {"testmesh.ini": "doctests = test_a.txt", "test_a.txt": ">>> print('Ol\\xe1')\nOlá\n"})])
+    ("test_a.txt", {"testmesh.ini": "doctests = test_a.txt", "test_a.txt": ">>> print('Ol\\xe1')\nOlá\n"}),
+    ("run_autograder", {"run_autograder": "# comentário\npython3 calc.py | grep olá\n"}),
+    ("a.ipynb", {"a.ipynb": NBGRADER}), ("a.ipynb", {"a.ipynb": OTTER})],
+    ids=["pairs", "doctests", "run_autograder", "nbgrader", "otter"])
 def test_an_expected_output(school: Node, name: str, files: dict[str, str]) -> None:
     answer = create(school, {path: text.encode("cp1252") for path, text in files.items()})
     assert f"{name}: line 2 is not UTF-8; save the file as UTF-8" in refusal(answer)

@@ -63,3 +63,10 @@ def test_only_entries_of_one_test_are_merged(tmp_path: pathlib.Path, name: str, 
 def test_the_first_error(before: str, error: str) -> None:
     done = formats.load("_shell").Result(1, "", before + error + "\nOSError: later\n")
     assert formats.load("autograder").find_first_error(done) == error
+
+
+def test_a_stored_script_in_a_code_page_runs_only_if_that_changes_no_command() -> None:
+    normalise = formats.load("autograder").normalise_script
+    assert b"\nmake #" in normalise("# d'água\nmake # é só\n".encode("cp1252"))
+    with pytest.raises(ValueError, match="run_autograder: line 2 is not UTF-8; save the file as UTF-8"):
+        normalise('# é\r\ngrep "n # olá" out\r\n'.encode("cp1252"))
