@@ -143,8 +143,8 @@ def name_formats(root, args):
     inner = Project(root, entries[0]) if is_inside else whole
     inner.ini_files = load_files(root, read_request(args).settings)
     rows = [row for file in nearest_files(inner) for row in file["rows"]]
-    mistake = next(("testmesh.ini " + text for file in nearest_files(inner) for text in file["mistakes"]),
-                   find_mistake("testmesh.ini", rows))
+    mistake = next(("testmesh.ini " + text for file in nearest_files(inner)
+                    for text in [*file["mistakes"], file.get("garbled")] if text), find_mistake("testmesh.ini", rows))
     if mistake:
         return clean({"refusal": mistake})
     modules = find_candidates(whole, pytest_settings(whole))[0]

@@ -19,6 +19,7 @@ struct writer {
     struct opt_list notes, mistakes;
     struct buf for_class; /* the keys and sections that only instructors have, each after ", " */
     bool has_timeout;
+    unsigned garbled_line; /* the first, or 0 */
 };
 
 /* Returns the note on a row, owned, or NULL. It never has the value, which may be a secret. */
@@ -74,6 +75,8 @@ static int put_row(void *arg, const struct ini_row *row, struct err *err)
     struct writer *self = arg;
     (void)err;
     ini_put_row(self->json, row);
+    if (!self->garbled_line && ini_is_garbled(row))
+        self->garbled_line = row->line;
     /* The script reports invalid values, because only the last row of a key counts. */
     owned_mem char *mistake = row->setting >= SETTING_COUNT ? ini_explain_mistake(row) : NULL;
     if (mistake) {
@@ -110,6 +113,10 @@ static void put_file(struct json_out *json, const char *path, bool is_given, con
     for (size_t i = 0; i < self.notes.count; i++)
         json_out_str(json, self.notes.items[i]);
     json_out_close_array(json);
+    if (self.garbled_line) {
+        owned_mem char *why = mem_printf("line %u: " INI_GARBLED, self.garbled_line);
+        json_out_key_str(json, "garbled", why);
+    }
     json_out_close_object(json);
     opt_list_fini(&self.notes);
     opt_list_fini(&self.mistakes);

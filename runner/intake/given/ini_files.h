@@ -9,7 +9,8 @@
  *       "notes": [str]}]
  *
  * `is_given` marks the instructor's files. "mistakes" has the lines that are no setting; an invalid
- * value is marked in its row. Neither is an error here. */
+ * value is marked in its row. Neither is an error here. A file with a garbled row also has
+ * "garbled", the remark on the first such row. */
 #ifndef INTAKE_INI_FILES_H
 #define INTAKE_INI_FILES_H
 
@@ -17,7 +18,7 @@
 #include "proto/base/opt.h"
 
 /* Part of the cache key of a tree. Change it with the grammar, the keys or the form of the list. */
-#define INI_FILES_FORMAT "settings-7"
+#define INI_FILES_FORMAT "settings-8"
 
 #define INI_FILES_NAME ".testmesh-settings.json"
 /* The argument that points describe.py to INI_FILES_NAME at the top of the tree. */

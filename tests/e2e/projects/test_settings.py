@@ -119,6 +119,9 @@ def test_each_command_refuses_tests_with_a_slip(tmp_path: pathlib.Path) -> None:
                       "assignment new other --tests bad --roster roster.txt", "assignment tests open bad"):
             done = client(*words.split())
             assert done.returncode == 4 and "line 1: unknown section [hiden]; did you mean" in done.stderr, done
+        (tmp_path / "bad/testmesh.ini").write_text("[env]\nA = olá\n", "cp1252")
+        done = client("inspect", "shop", "--tests", "bad")
+        assert done.returncode == 4 and "line 2: the setting is not UTF-8" in done.stderr, done
 
 
 @pytest.mark.parametrize("text", SLIPS)
