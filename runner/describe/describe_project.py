@@ -5,8 +5,10 @@ note for the user, and not an exception. setup.py is parsed, but never run.
 """
 import ast
 import configparser
+import contextlib
 import functools
 import glob
+import importlib.util
 import os
 import re
 import stat
@@ -190,6 +192,9 @@ class Project:
         if len(data) > limit:
             self.note("%s is larger than %d MiB, so it was not read" % (name, limit >> 20))
             return None
+        if name.endswith(".py") and b"\0" not in data:  # Source may declare its encoding.
+            with contextlib.suppress(SyntaxError, UnicodeError, LookupError):
+                return importlib.util.decode_source(data)
         return decode(data).replace("\r\n", "\n").replace("\r", "\n")
 
     def toml(self, name: str) -> Optional[Dict[str, Any]]:
@@ -277,10 +282,16 @@ def abbreviate_list(names: List[str]) -> str:
 def decode(data: bytes) -> str:
     """Decodes UTF-8, or UTF-16 with a byte order mark, as PowerShell's `pip freeze > requirements.txt` writes it.
     Zeros are dropped, because its `>>` appends UTF-16 to any text. Other shells append ASCII to its files."""
+    plain = re.sub(rb"\xff\xfe|\0", b"", data)
+    if re.fullmatch(rb"[\t-\r -~]*", plain) and re.search(rb"(?<!\0)\n(?!\0)", data):
+        return plain.decode()
     head, end, tail = data.rpartition(b"\r\0\n\0")
     if data.startswith(b"\xff\xfe") and end and re.fullmatch(rb"[\t-~]+", tail):
         return decode(head + end) + tail.decode()
-    return data.decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", "replace").replace("\0", "")
+    if data[:2] in (b"\xff\xfe", b"\xfe\xff"):
+        return data.decode("utf-16", "replace").replace("\0", "")
+    data = re.sub(rb"(?<![\x80-\xff])\xa0+", b" ", data)  # a no-break space in every code page of Windows
+    return data.decode("utf-8-sig", "replace").replace("\0", "")
 
 
 def table(value: object, *keys: str) -> Dict[str, Any]:

@@ -49,7 +49,10 @@ def test_files_under_the_names_that_people_give_them(project: Describe, name: st
     "six\u00a0\ntabulate", "six\n\u00a0\ntabulate", "\u200bsix\ntabulate", "\ufeffsix\r\n\ufefftabulate\r\n",
     b"six\r\n" + "tabulate\r\n".encode("utf-16-le"), "six\ntabulate\n".encode("utf-16-le"),
     "six\r\n".encode("utf-16") + b"tabulate", "six # błąd\ntabulate".encode("cp1250"),
-    "six # błąd\r\n".encode() + "tabulate\r\n".encode("utf-16-le"), "\ufeffsix\ntabulate".encode("utf-16-be")])
+    "six # błąd\r\n".encode() + "tabulate\r\n".encode("utf-16-le"), "\ufeffsix\ntabulate".encode("utf-16-be"),
+    b"six\xa0# x\r\n\xa0\xa0tabulate", b"six\n" + "tabulate\r\n".encode("utf-16"),
+    "six".encode("utf-16") + b"\ntabulate\n",
+    "six\r\n".encode("utf-16") + b"# x\r\n" + "tabulate\r\n".encode("utf-16-le")])
 def test_characters_that_nobody_sees(project: Describe, data: Union[str, bytes]) -> None:
     assert lines(full(project({"requirements.txt": data}))) == ["six", "tabulate"]
 
@@ -59,6 +62,11 @@ def test_characters_that_nobody_sees(project: Describe, data: Union[str, bytes])
 def test_includes_as_they_are_typed(project: Describe, line: str) -> None:
     got = project({"requirements.txt": line + "\ntabulate\n", "my list.txt": "six\n", "more/base.txt": "six\n"})
     assert lines(full(got)) == ["six", "tabulate"]
+
+
+def test_source_that_declares_its_encoding(project: Describe) -> None:
+    source = "# coding: latin-1\nversão = '1'\nsetup(name='calc', version=versão, install_requires=['six'])\n"
+    assert lines(full(project({"setup.py": source.encode("latin-1")}))) == ["six"]
 
 
 def test_a_comment_says_nothing_about_the_next_line(project: Describe) -> None:
