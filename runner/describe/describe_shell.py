@@ -29,9 +29,12 @@ class Node:
         self.needs: List[Node] = []  # the commands of a pipe, a substitution or a condition
         self.body: List[Node] = []   # the other commands in it
 
+    def list_inputs(self) -> List["Node"]:
+        return [*self.words, *(word for _, word in self.redirections), *self.needs]
+
     def walk(self) -> Iterator["Node"]:
         yield self
-        for each in [*self.words, *(word for _, word in self.redirections), *self.needs, *self.body]:
+        for each in self.list_inputs() + self.body:
             yield from each.walk()
 
 
@@ -63,7 +66,7 @@ class Parser:
         """Adds the variables and substitutions up to one of the characters `stops` to the `word`."""
         while self.at < len(self.script):
             letter, pair = self.script[self.at], self.script[self.at:self.at + 2]
-            if pair == "$(" or pair in ("<(", ">(") and not is_quoted:
+            if pair == "$(" or pair in ("<(", ">(", "=(") and not is_quoted:  # An array counts as a command.
                 self.at += 1
                 word.needs.append(self.read_compound())
                 continue
@@ -72,8 +75,10 @@ class Parser:
             name = VARIABLE.match(self.script, self.at)
             word.uses += [(name[1] or name[3], bool(name[2]))] if name else []
             self.at += 2 if letter == "\\" else 1
-            if letter == "`" or not is_quoted and (letter == "'" or pair == "=("):
-                start, self.at = self.at, self.script.index(letter.replace("=", ")"), self.at) + 1
+            if pair == "$'" and not is_quoted:
+                self.expect(r"(?s)'(\\.|[^'\\])*'")
+            elif letter == "`" or letter == "'" and not is_quoted:
+                start, self.at = self.at, self.script.index(letter, self.at) + 1
                 word.needs += parse(self.script[start:self.at - 1], self.depth + 1) if letter == "`" else []
             elif letter == '"' and not is_quoted:
                 self.scan(word, '"', is_quoted=True)
@@ -124,7 +129,7 @@ class Parser:
             self.expect(r"in\b")
             self.skip_lines()
             while not self.take(r"esac\b"):
-                self.expect(r"[^)\n]+\)")
+                self.expect(r"\(?[^()`\n]+\)")
                 node.body += self.read_list()
                 self.take(";;&?|;&")
                 self.skip_lines()

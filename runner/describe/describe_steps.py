@@ -28,14 +28,14 @@ from describe_shell import Node, parse
 from describe_variables import LOADED, NOT_FROM_JOB, Written, env_folders, keep_valid, read_code, read_dotenv
 from describe_workflow import IN_ENV, Step, rank_script
 
-COMMANDS_MAX = 1000  # that may run in one job
+SIZE_MAX = 3000  # commands and words that may run in one job
 SOURCES_MAX = 4  # scripts that are read for `source`
 UNKNOWN = "${{}}"
 RUNS = re.compile(r"(\[|test|true|false|:|break|continue|read|declare|unset|cd|pushd|popd|pwd|export|set|echo|printf"
                   r"|cat|tee|cp|ln|mkdir|touch|chmod|sed|grep|dirname|openssl)( |$)|$|exit( 0)?$|xargs( -\w)*$"
-                  r"|mv .*\.env[^ /]*$|(source|\.) (?!.*((?i:activate|venv)|HOME|~/))")
-MANAGES = re.compile(r"((poetry|pipenv|pdm|uv|hatch) run (-\S+ )*)?([\w./-]*python[\d.]* (-\S+ )*)?\S*manage\.py "
-                     r"(?!(check|migrate|runserver\w*|test)\b|.* --(check|dry-run)\b)[a-z]")
+                  r"|mv .*\.env[^ /]{0,99}$|(source|\.) (?!.*((?i:activate|venv)|HOME|~/))")
+MANAGES = re.compile(r"((poetry|pipenv|pdm|uv|hatch) run (-\S+ ){0,9})?([\w./-]*python[\d.]* (-\S+ ){0,9})?"
+                     r"\S*manage\.py (?!(check|migrate|runserver\w*|test)\b|.* --(check|dry-run)\b)[a-z]")
 RUNS_SCRIPT = re.compile(r"^make\b|(?<!manage)\.(py|sh)\b")
 SECRET_MODULES = ("local_settings.py", "settings_local.py", "secrets.py")  # as the client knows them
 QUESTION = re.compile(r"(!|\[\[?|test|grep|command|which|type) ")
@@ -73,6 +73,12 @@ def mark_expressions(text: str) -> str:
 def list_words(node: Node) -> List[str]:
     """Returns a simple command without its leading assignments."""
     return list(dropwhile(lambda word: word == "env" or ASSIGNMENT.match(word), (word.text for word in node.words)))
+
+
+def needs_adapting(node: Node) -> bool:
+    """Whether it would run a whole script, or a launcher of manage.py."""
+    text = "" if node.kind else " ".join(list_words(node))
+    return text.startswith(("source ", ". ")) or bool(MANAGES.match(text)) and not text.startswith("python ")
 
 
 def is_dotenv(path: str) -> bool:
@@ -142,10 +148,15 @@ class Chooser:
 
     def can_run(self, node: Node, around: Redirections = ()) -> bool:
         """Whether all that the node needs is known. That does not include its `body`."""
-        words = [*node.words, *(word for _, word in node.redirections)]
+        inner = [each for part in node.list_inputs() for each in part.walk()]
+        # adapt() reaches only the commands of a pipe.
+        return self.is_allowed(node, around) and all(self.is_allowed(each, ()) for each in inner) and not any(
+            needs_adapting(each) for each in set(inner).difference(node.needs if node.kind == "|" else ()))
+
+    def is_allowed(self, node: Node, around: Redirections) -> bool:
+        """Like can_run(), without the nodes in it."""
         if node.kind == "function" or UNKNOWN in node.text or not all(self.is_known(*use) for use in node.uses) or \
-                not all(map(self.is_known, IN_ENV.findall(node.text))) or not all(map(self.can_run, words)) or \
-                not all(self.can_run(each) for needed in node.needs for each in needed.walk() if each.kind != "word"):
+                not all(map(self.is_known, IN_ENV.findall(node.text))):
             return False
         text, (read, replaced, edited) = "" if node.kind else " ".join(list_words(node)), self.list_files(node, around)
         return bool(RUNS.match(text) or MANAGES.match(text)) and not any(map(self.is_missing, read)) and \
@@ -201,7 +212,7 @@ class Chooser:
 
     def choose(self, node: Node, around: Redirections) -> List[Edit]:
         """Returns the edits that leave only the commands that can run. `around` are the redirections of a group."""
-        self.count += 1
+        self.count += 1 + sum(1 for part in node.list_inputs() for _ in part.walk())
         self.place = (self.place[0], node.start) if self.is_in_step else self.place
         source = self.script[node.start:node.end]
         # The text stays, because a here-document may follow it.
@@ -214,7 +225,7 @@ class Chooser:
             return [(node.start, node.end, "{ %s || { %s; }; }" % (self.mark_tests(test), source))]
         is_decided = node.kind != "&&" or all(
             self.can_run(each) for each in node.body[:-1] if QUESTION.match(self.script, each.start))
-        if self.count > COMMANDS_MAX or self.tests and not all(map(self.is_for_later_tests, [node, *simple])):
+        if self.count > SIZE_MAX or self.tests and not all(map(self.is_for_later_tests, [node, *simple])):
             return passed_over
         runs = is_decided and self.can_run(node, around)
         if node.body and not runs:  # Its branches count as not taken.
@@ -271,9 +282,9 @@ class Chooser:
         self.script = script
         self.certain = nodes + [each for node in nodes if node.kind == "&&" for each in node.body[:1]]
         edits = [edit for node in nodes for edit in self.choose(node, ())]
-        for start, end, text in sorted(edits, reverse=True):
-            script = script[:start] + text + script[end:]
-        return script
+        edits.sort()
+        ends = [0, *(end for _, end, _ in edits)]
+        return "".join(script[at:start] + text for at, (start, _, text) in zip(ends, edits)) + script[ends[-1]:]
 
     def read_step(self, at: int, step: Step) -> Dict[str, Any]:
         """Returns a step of the task."""
