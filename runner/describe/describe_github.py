@@ -1,7 +1,7 @@
 """Adds the variables that GitHub sets for every job to those of the main test job.
 
-Code that sees CI expects the rest of its job: secrets, servers and GitHub's other variables. Without them it runs as on
-a developer's machine, unless that would put SQLite in place of the job's database.
+Code that sees CI expects the rest of its job: secrets, servers, and the variables of GitHub and of a script. Without
+them it runs as on a developer's machine, unless that would put SQLite in place of the job's database.
 """
 import ast
 import re
@@ -14,7 +14,7 @@ from describe_request import Request
 from describe_servers import SERVERS
 from describe_services import OTHER_SERVER, Services, image_name, server_of
 from describe_variables import read_code
-from describe_workflow import NO_RUN, Job, load_yaml
+from describe_workflow import NO_RUN, Job, load_yaml, rank_script
 
 NAMES = ("CI", "GITHUB_ACTIONS", "GITHUB_WORKFLOW")
 OF_GITHUB = re.compile(r"""["'](CI|(?:GITHUB|RUNNER)_[A-Z_]+)["']""")
@@ -50,6 +50,8 @@ def with_github_variables(project: Project, job: Job, services: Services, asked:
             if use != SWITCH}
     started = {each["name"] for each in services.wanted} - set(asked.absent_services)
     lacking = read.difference(NAMES) | list_absent_servers(job, started)
+    if rank_script(job.test_script) < 2:
+        lacking.add("the variables of the job's script")
     env = {name: "true" for name in NAMES if name in read and (not lacking or "postgresql" in started and any(
         DATABASE.search(text) and lacking.isdisjoint(re.findall(r"\w+", text)) for text in list_branches(code, name)))}
     withheld = [name for name in NAMES if name in read and name not in env]

@@ -64,6 +64,8 @@ def after(step: dict[str, str]) -> dict[str, Any]:
     (ON_CI % 1, after({"run": "docker compose up -d"}), "docker"),
     (ON_CI % 1, after({"run": "apt-get install libmysqlclient-dev"}), ""),
     (ON_CI % 1, {"services": {"s3": {"image": "minio"}}}, "minio"),
+    (ON_CI % 1, {"steps": [{"run": "bash scripts/test.sh"}]}, "script"),  # which may undo their effect
+    (ON_CI % "'postgresql://'", {**ON_POSTGRES, "steps": [{"run": "make test"}]}, ""),
     # A secret that other code reads is no reason to leave the job's database.
     (ON_CI % "'postgresql://'" + READS_KEY, ON_POSTGRES, ""), (ON_CI % 1 + READS_KEY, ON_POSTGRES, "KEY"),
     ("on = os.getenv('CI') == 'true'\na = b if on else 'db.sqlite3'\n" + READS_KEY, ON_POSTGRES, ""),
