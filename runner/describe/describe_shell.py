@@ -117,7 +117,7 @@ class Parser:
         if key == "!":
             node.needs = [self.read_command()]
         elif key in ("[[", "(("):
-            node.text = self.expect(r"(?s).*?\s\]\]" if key == "[[" else r"(?s).*?\)\)+")
+            node.text = self.expect(r"(?s)(?:(?![<>]\().)*?\s\]\]" if key == "[[" else r"(?s).*?\)\)+")
             Parser(node.text, self.depth).scan(node, "", is_quoted=True)
         elif key == "for":
             self.read_rest(node)

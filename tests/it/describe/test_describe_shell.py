@@ -56,7 +56,7 @@ def test_damaged_scripts_raise_only_value_errors_in_the_parser(tmp_path: Path) -
         assert describe(tmp_path, scripts)["steps"]
 
 
-@pytest.mark.parametrize("seed", [1, 16])
+@pytest.mark.parametrize("seed", [1, 16, 32])
 def test_no_other_program_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seed: int) -> None:
     for name in "bad", "uv", "python":
         write(tmp_path, {"bin/" + name: "#!/bin/sh\n" + 'echo $N >> "$GITHUB_WORKSPACE/ran"\n' * (name != "python")})
