@@ -9,7 +9,6 @@ from __future__ import annotations
 import fnmatch
 import json
 import re
-from collections import Counter
 from pathlib import Path, PurePosixPath
 from typing import Callable, Container, Hashable, Iterable, Iterator, Sequence, TypeVar
 
@@ -27,7 +26,6 @@ Use = tuple[str, str]  # the name of a group, and the uploaded name of a file th
 GROUP = re.compile(r"""mark\.xdist_group\b(?:\(\s*(?:name\s*=\s*)?["']([^"'\\\n]*)["']\s*[,)])?""")
 IMPORT = re.compile(r"^[ \t]*(?:from|import)\b[^\n(#]*(?:\([^)]*)?", re.MULTILINE)
 MODULES_MAX = 1000  # DOC_TOGETHER_MAX in node/doc/doc.h
-PARTS_MAX = 64  # of a module; SLICES in proto/base/slices.h
 BYTES_MAX = 48 << 10  # of the 64 KiB of a request's options
 
 
@@ -81,10 +79,10 @@ def make_option(units: list[set[str]], shared: Container[str] = ()) -> list[str]
     """Returns the request's option "together" for the modules of each unit. The modules in `shared` also have tests
     outside of all units. Raises Obstacle if the option would be too large."""
     option = [f"{number}:{name}" for number, names in enumerate(units, 1) for name in sorted(names)]
-    parts = Counter(name for names in units for name in names)
-    option += [f"0:{name}" for name in sorted(parts) if name in shared]
-    if len(option) > MODULES_MAX or len(json.dumps(option)) > BYTES_MAX or max(parts.values(), default=0) >= PARTS_MAX:
-        raise Obstacle(f"xdist_group links {len(parts)} modules, which are too many to list")
+    modules = {name for names in units for name in names}
+    option += [f"0:{name}" for name in sorted(modules) if name in shared]
+    if len(option) > MODULES_MAX or len(json.dumps(option)) > BYTES_MAX:
+        raise Obstacle(f"xdist_group links {len(modules)} modules, which are too many to list")
     return option
 
 

@@ -143,14 +143,25 @@ def test_groups_that_share_modules_have_a_process_each(caller: Caller, tmp_path:
         assert count_parts(node, done.stdout) == {"test_a.py": 2, "test_b.py": 2, "test_c.py": 4}
 
 
+def many_groups(count: int) -> dict[str, str]:
+    text = ("import pytest, state\n@pytest.mark.parametrize('n', "
+            f"[pytest.param(n, marks=pytest.mark.xdist_group(str(n))) for n in range({count})])\ndef test_it(n): ")
+    return {"test_a.py": text + "state.ran += f'<{n}>'\n", "test_c.py": text + "assert f'<{n}>' in state.ran\n"}
+
+
+@pytest.mark.soak
+def test_many_groups_of_a_module_share_few_processes(node: Node, caller: Caller, tmp_path: Path) -> None:
+    done = caller.run(write(tmp_path, COMMON | many_groups(20)), f"--mesh={node.address}", "--mesh-mode=mirror", "-n2")
+    assert "= 40 passed in" in done.stdout, done.stdout
+    assert count_parts(node, done.stdout) == {"test_a.py": 8, "test_c.py": 8}
+
+
 @pytest.mark.soak
 def test_too_many_parts_leave_the_modules_whole(node: Node, caller: Caller, tmp_path: Path) -> None:
-    text = ("import pytest, state\n@pytest.mark.parametrize('n', "
-            "[pytest.param(n, marks=pytest.mark.xdist_group(str(n))) for n in range(70)])\ndef test_it(n): ")
-    write(tmp_path, {**COMMON, "test_a.py": text + "state.ran += f'<{n}>'\n",
-                     "test_c.py": text + "assert f'<{n}>' in state.ran\n"})
+    files = many_groups(8)
+    write(tmp_path, COMMON | files | {f"test_d{number}.py": files["test_c.py"] for number in range(124)})
     done = caller.run(tmp_path, f"--mesh={node.address}", "--mesh-mode=mirror", "-n2")
-    assert "= 140 passed in" in done.stdout and done.stdout.count("too many parts") == 1, done.stdout
+    assert "= 1008 passed in" in done.stdout and done.stdout.count("too many parts") == 1, done.stdout
 
 
 FILL = "import os, pytest, state\npytestmark = pytest.mark.xdist_group('db')\n{}def test_fill(): {}; state.ran += 'a'\n"

@@ -17,6 +17,7 @@ from testmesh.plugin.remote import Remote
 
 Unit = list[pytest.Item]  # tests that one process runs, in this order
 
+SHARING_MAX = 8  # processes for the units that share modules, since each process collects those again
 TOO_MANY = "groups that share a module ran in one process, because there are too many parts of modules to list"
 
 
@@ -53,6 +54,9 @@ def link(remote: Remote, items: list[pytest.Item], sent: Container[int]) -> dict
     def link_units(is_whole: bool) -> dict[int, int]:
         units = [unit for unit in groups.divide(list(modules), lambda rank: list_ties(items[rank], is_whole))
                  if len({modules[rank] for rank in unit}) > 1]
+        units = [[rank for unit in sharing[first::SHARING_MAX] for rank in unit]
+                 for sharing in groups.divide(units, lambda unit: map(modules.get, unit))
+                 for first in range(min(len(sharing), SHARING_MAX))]
         numbers = {rank: number for number, unit in enumerate(units, 1) for rank in unit}
         names = [{modules[rank] for rank in unit} for unit in units]
         remote.early.linked = names
