@@ -239,6 +239,13 @@ def test_it():
     assert done.returncode == 0 and ", 0 here" in done.stdout, done.stdout
 
 
+def test_other_files_beside_that_metadata_are_withheld(node: Node, caller: Caller, tmp_path: Path) -> None:
+    test = "def test_it(): open('a.egg-info/tokens.txt').close()\n"
+    checkout = Checkout(caller, node, tmp_path, {".gitignore": "*.egg-info", "test_it.py": test})
+    write(checkout.project / "a.egg-info", {"PKG-INFO": "", "tokens.txt": ""})
+    assert "tokens.txt, which is not sent" in checkout.run().stdout
+
+
 def test_an_ignored_folder_without_files_exists_on_the_mesh(node: Node, caller: Caller, tmp_path: Path) -> None:
     test = "import os\ndef test_it(): assert os.listdir('media') == ['a'] and not os.path.exists('media/a/b')\n"
     checkout = Checkout(caller, node, tmp_path, {".gitignore": "media/", "test_it.py": test})

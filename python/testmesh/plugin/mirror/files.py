@@ -17,7 +17,7 @@ from typing import Iterable, Iterator
 
 import pytest
 
-from testmesh.plugin import request, sensitive, unignored
+from testmesh.plugin import request, unignored
 from testmesh.plugin.declared import find_settings_folder, read_settings
 from testmesh.plugin.layout import OUTSIDE, Layout, local_name
 from testmesh.plugin.mirror import relocate, unsent, variables, withheld
@@ -30,6 +30,10 @@ from testmesh.plugin.remote import Remote
 
 CACHE_KEY = "testmesh/added"  # the ignored files that the user has already been told about
 LISTED_MAX = 20
+# The files that setuptools, pbr and setuptools-scm write. Any other ignored file may hold secrets, or be large.
+EGG_FILES = ("PKG-INFO", "SOURCES.txt", "dependency_links.txt", "eager_resources.txt", "entry_points.txt",
+             "namespace_packages.txt", "native_libs.txt", "not-zip-safe", "requires.txt", "top_level.txt", "zip-safe",
+             "pbr.json", "scm_file_list.json", "scm_version.json")
 
 
 def sent_below(layout: Layout, folder: Path) -> set[str]:
@@ -75,7 +79,7 @@ def list_libraries(layout: Layout, needed: set[str]) -> list[str]:
 
 def add_egg_info(layout: Layout, upload: Upload, folder: Path) -> None:
     for entry in list_entries(str(folder)):
-        if entry.is_file(follow_symlinks=False) and not sensitive.is_secret_store(entry.name):
+        if entry.is_file(follow_symlinks=False) and entry.name in EGG_FILES:
             with contextlib.suppress(OSError):  # the tests could not read it either
                 content = relocate.without_passwords(Path(entry.path).read_bytes())
                 layout.add_files(folder, {entry.name: upload.store(content)})
