@@ -77,9 +77,10 @@ def parse(text: bytes) -> Journal | None:
 
 
 def has_exit(archive: bytes) -> bool:
-    """Whether the process that has returned this zip was stopped by pytest.exit()."""
+    """Whether the process that has returned this zip was stopped by a pytest.exit() that fails the run. One with the
+    code 0 cancels nothing, since a run must not pass without the tests before that call."""
     texts = returned.unpack([archive], []).get(returned.JOURNAL, ())
-    return any(journal and journal.exit for journal in map(parse, texts))
+    return any(journal and journal.exit and journal.exit.code != 0 for journal in map(parse, texts))
 
 
 class Journals:

@@ -228,12 +228,19 @@ class Remote:
             if not exit or (exit.has_outcome and report.when != "teardown"):
                 hook.pytest_runtest_logreport(report=report)
         if exit:
-            raise pytest.exit.Exception(exit.reason, exit.code)
+            is_unsure = exit.code == 0 and self._may_lack_failures_before(record["module"])
+            raise pytest.exit.Exception(exit.reason, None if is_unsure else exit.code)
         if is_failure(record):
             self.reported.add(record["test"])
         for warning in self.journals.fill_warnings(record["test"], self.warned.get(record["test"], [])):
             self.report_warning(warning, "runtest")
         hook.pytest_runtest_logfinish(nodeid=record["test"], location=location)
+
+    def _may_lack_failures_before(self, module: str) -> bool:
+        """Whether pytest might have stopped at --maxfail in an earlier module, which was cancelled."""
+        return bool(self.config.getoption("maxfail", 0)) and any(
+            each.get("outcome") == "cancelled" and self.layout.local_id(path).split("/") < module.split("/")
+            for path, each in verdict.modules(self.results.document).items())
 
     def replay_all(self, session: pytest.Session, records: list[Record]) -> None:
         # If the mesh has applied --maxfail, detect mode reports all records, since it does not know their real order.

@@ -46,7 +46,8 @@ def test_it_stops_the_suite_and_sets_the_exit_code(node: Node, caller: Caller, t
     plain = caller.run(folder, *(word for word in words if not word.startswith("--mesh")))
     done = caller.run(folder, f"--mesh={node.address}", *words)
     assert done.returncode == plain.returncode == (2 if code is None else code), done.stdout + done.stderr
-    assert said(done).splitlines()[-2:] == said(plain).splitlines()[-2:] and "mesh: ERROR" not in done.stdout, done
+    assert said(done).splitlines()[-2:] == said(plain).splitlines()[-2:], done
+    assert not re.search("mesh: ERROR(?! test_b.py::test_exit)", done.stdout), done  # that line may come early
     stored = node.tests(re.findall(r"mesh: evaluation (\S+)", done.stdout)[0])
     assert [test["outcome"] for test in stored if test["test"].startswith("test_b.py")] == ["passed", "error"]
 
@@ -59,6 +60,25 @@ def test_it_cancels_the_other_processes_and_starts_no_local_test(caller: Caller,
     with Node(tmp_path / "node", "--slots", "3", is_warm=True) as node:
         done = caller.run(folder, f"--mesh={node.address}", "--mesh-dist=loadfile")
     assert done.returncode == 7 and "Exit: enough" in done.stdout and not (folder / "ran").exists(), done
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("words, code", [([], 0), (["-x"], 1)], ids=str)
+def test_the_local_tests_before_it_run(node: Node, caller: Caller, tmp_path: Path, words: list[str], code: int) -> None:
+    local = "import pytest\n@pytest.mark.mesh_local\n" + AFTER
+    folder = write(make_suite(tmp_path, "call", 0), {"test_a.py": local, "test_c.py": local})
+    done = caller.run(folder, f"--mesh={node.address}", *words)
+    assert done.returncode == code and "1 failed, 1 passed" in done.stdout, done
+
+
+@pytest.mark.soak
+def test_it_hides_no_slow_test_before_it(caller: Caller, tmp_path: Path) -> None:
+    folder = write(make_suite(tmp_path / "suite", "call", 0),
+                   {"test_a.py": "import time\ndef test_a(): time.sleep(5); assert 0\n", "test_c.py": HEAD})
+    with Node(tmp_path / "node", "--slots", "3", is_warm=True) as node:
+        stopped, done = (caller.run(folder, f"--mesh={node.address}", "--mesh-dist=loadfile", *words)
+                         for words in (["-x"], []))
+    assert (stopped.returncode != 0, "1 failed, 1 passed" in done.stdout) == (True, True), (stopped, done)
 
 
 @pytest.mark.ci

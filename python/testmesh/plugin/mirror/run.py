@@ -6,6 +6,7 @@ reports the results. Then it runs here the tests that have no result. The hooks 
 
 from __future__ import annotations
 
+import itertools
 import math
 
 import pytest
@@ -66,7 +67,14 @@ class Mirror:
             remote.finish()
         pairs = local.withdraw(self.tests.match(remote.results.tests))
         self.tests.others = [record for record in self.tests.others if record["module"] not in local.modules]
-        left = self._report(session, remote, pairs)
+        try:
+            left = self._report(session, remote, pairs)
+        except pytest.exit.Exception as error:  # a run that passes needs the local tests before that call
+            exits = remote.journals.exits
+            before = itertools.takewhile(lambda pair: not pair[1] or pair[1]["test"] not in exits, pairs)
+            if exits and error.returncode == 0 and not remote.is_cut_short and not local.parallel.count:
+                local.run(session, [item for item, record in before if not record], self.tests.why_missing)
+            raise
         if remote.is_cut_short:
             left = local.parallel.cut_short(waits=True)
         if not left:
