@@ -55,3 +55,14 @@ class Exits:
         else:  # The node makes it an error. A failure would arrive early, and -x would cancel the journal's process.
             recorder.stream.send(records.WARNED, records.cut(name, records.ID_MAX), "Exit",
                                  records.cut(reason, records.MESSAGE_MAX), "", 0)
+
+    @pytest.hookimpl(hookwrapper=True, tryfirst=True)
+    def pytest_sessionfinish(self, session: pytest.Session) -> Generator[None, Any, None]:
+        """Other hooks find the code of the call in `session.exitstatus`, as in plain pytest."""
+        ordinary = shown = session.exitstatus
+        if self.journal.exit:
+            code = self.journal.exit[2]
+            session.exitstatus = shown = pytest.ExitCode.INTERRUPTED if code is None else code
+        yield
+        if session.exitstatus == shown:
+            session.exitstatus = ordinary
