@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import ast
+import re
+from pathlib import Path
+
 import pytest
 
 from testmesh.plugin.command import Command
@@ -9,6 +13,7 @@ from testmesh.plugin.declared import find_settings_folder, read_settings
 from testmesh.plugin.ini import unquote, without_comment
 
 DIVIDING = ("load", "loadgroup", "worksteal")  # the modes that spread the tests of a module
+IS_CONTROLLER = re.compile(r"(not )?[\w.]*is_xdist_(controller|master)\(")
 # Tells the mesh to divide the suite at once (node/doc/unordered.h).
 UNORDERED = {"TESTMESH_UNORDERED": "1"}
 
@@ -47,3 +52,15 @@ def choose_dist(config: pytest.Config, command: Command) -> str | None:
 def cuts_modules(config: pytest.Config) -> bool:
     """Call it once --mesh-dist has the value of choose_dist()."""
     return (config.option.mesh_dist or read_setting(config)) == "load"
+
+
+def has_set_up_without_controller(config: pytest.Config) -> bool:
+    """Whether pytest_sessionstart() of a conftest.py has a branch for every process except xdist's controller."""
+    files = [hook.plugin_name for hook in config.hook.pytest_sessionstart.get_hookimpls()
+             if hook.plugin_name.endswith("conftest.py")]
+    for node in (node for file in files for function in ast.parse(Path(file).read_bytes()).body
+                 if getattr(function, "name", "") == "pytest_sessionstart" for node in ast.walk(function)):
+        if isinstance(node, ast.If) and (test := IS_CONTROLLER.search(ast.unparse(node.test))):
+            if node.orelse or bool(test[1]) != isinstance(node.body[-1], ast.Return):
+                return True
+    return False

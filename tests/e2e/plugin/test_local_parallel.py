@@ -121,6 +121,19 @@ def test_plugins_see_a_controller(make: Make) -> None:
     assert "2 passed" in project.run("-n2") and project.workers() == {"load-2": "gw0"}
 
 
+@pytest.mark.parametrize("branch", [
+    "if not xdist.is_xdist_controller(session):",
+    pytest.param("if xdist.is_xdist_master(session): pass\n    else:", marks=pytest.mark.soak),
+    pytest.param("if xdist.is_xdist_controller(session): return\n    if True:", marks=pytest.mark.soak)])
+def test_the_collection_gets_the_set_up_that_a_controller_skips(make: Make, branch: str) -> None:
+    project = make({"state.py": "cases = [1]\n", "conftest.py": "import state, xdist\n"
+                    f"def pytest_sessionstart(session):\n    {branch} state.cases.append(2)\n",
+                    "test_a.py": HEAD + "import state\n@pytest.mark.parametrize('n', state.cases)\n"
+                                        "def test_a(n): assert n == 1\n@local\ndef test_b(): pass\n"})
+    text = project.run("-n2", code=1)
+    assert "1 failed, 2 passed" in text and "has set-up that a controller skips" in text, text
+
+
 @pytest.mark.soak
 def test_no_test_runs_in_a_controller(make: Make) -> None:
     project = make(CONTROLLED)

@@ -98,6 +98,8 @@ class Parallel:
         """Keeps xdist's own session from starting. If workers may run, -n and --dist stay, by which plugins know that
         this process is their controller. `has_local_tests`: the mesh may leave tests to this machine."""
         self.count *= has_local_tests
+        if self.count and xdist.has_set_up_without_controller(self.config):  # this process must collect the tests
+            self.count, self.obstacle = 0, "pytest_sessionstart() has set-up that a controller skips"
         self._check_scheduler()
         for name in XDIST_SESSION:
             self.config.pluginmanager.set_blocked(name)
