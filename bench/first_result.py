@@ -4,6 +4,9 @@ Each run has a new node or a new cache of uv, which a project with only pytest h
 Python and index. By hand means `uv venv; uv pip install -e . pytest; pytest`, with `uv sync` for a lock file and tox
 with tox-uv for a tox.ini. Four projects are releases from the corpus, without the testmesh.ini that pins their
 packages.
+
+The tests of the projects "few-*" import few of their packages. They have a median of their own, because the node
+compiles the byte code of all packages, and Python by hand only that of the imported files.
 """
 from __future__ import annotations
 
@@ -23,10 +26,11 @@ import zips
 from node import Node, environment
 from rivals import corpus
 
-ABOUT = "one new project on a node that has seen only pytest / uv and pytest by hand; the median of eleven projects"
+ABOUT = "one new project on a node that has seen only pytest / uv and pytest by hand, also with unused packages"
 GOAL = 1.1
 WORST_GOAL = 1.35  # for a project that is also slower by more than NOTICEABLE_S
 NOTICEABLE_S = 1.0
+FEW = "few-"  # begins the names of projects whose tests import few of their packages
 ONLY_PYTEST = {"warm/test_it.py": "def test_it(): pass\n"}
 BACKENDS = {"hatchling": "hatchling.build", "setuptools": "setuptools.build_meta", "flit_core": "flit_core.buildapi",
             "poetry-core": "poetry.core.masonry.api", "pdm-backend": "pdm.backend"}
@@ -54,6 +58,8 @@ SCIPY = """
 import pandas, scipy.optimize
 def answer(): return round(scipy.optimize.brentq(lambda x: x - pandas.Series([40, 2]).sum(), 0, 100))
 """
+PLAIN = "def answer(): return 42\n"
+NUMPY = "import numpy\ndef answer(): return numpy.sum([40, 2])\n"
 
 
 class Project(NamedTuple):
@@ -100,19 +106,26 @@ def lock(project: Project, uv: str, python: str) -> Project:
 
 
 def list_projects(uv: str, python: str) -> dict[str, Project]:
+    flask = WEB.format(module="flask", kind="Flask", name="__name__")
+    fastapi = WEB.format(module="fastapi", kind="FastAPI", name="")
     return {
         "django": make_project("hatchling", ["django"], DJANGO),
-        "flask": make_project("setuptools", ["flask"], WEB.format(module="flask", kind="Flask", name="__name__")),
-        "fastapi-lock": lock(make_project("hatchling", ["fastapi"],
-                                          WEB.format(module="fastapi", kind="FastAPI", name="")), uv, python),
+        "flask": make_project("setuptools", ["flask"], flask),
+        "fastapi-lock": lock(make_project("hatchling", ["fastapi"], fastapi), uv, python),
         "scikit-learn": make_project("pdm-backend", ["scikit-learn"], SKLEARN),
         "pandas": make_project("poetry-core", ["pandas"], PANDAS),
         "pandas-scipy": make_project("hatchling", ["pandas", "scipy"], SCIPY),
-        "tox": make_project("flit_core", [], "def answer(): return 42\n", **{"tox.ini": TOX}),
+        "tox": make_project("flit_core", [], PLAIN, **{"tox.ini": TOX}),
         "itsdangerous": read_project("itsdangerous", "-e", ".", "-r", "requirements/tests.txt"),
         "toolz": read_project("toolz", "-e", ".", "pytest"),
         "cachetools": read_project("cachetools", "-e", ".", "pytest"),
         "sqlparse": read_project("sqlparse", "-e", ".", "pytest"),
+        FEW + "flask": make_project("setuptools", ["flask", "sqlalchemy", "alembic", "gunicorn", "requests"], flask),
+        FEW + "django": make_project("hatchling", ["django", "djangorestframework", "celery", "pillow", "boto3"],
+                                     DJANGO),
+        FEW + "fastapi": make_project("hatchling", ["fastapi", "uvicorn", "sqlalchemy", "httpx", "redis"], fastapi),
+        FEW + "tools": make_project("flit_core", ["black", "flake8", "mypy", "pylint"], PLAIN),
+        FEW + "science": make_project("hatchling", ["numpy", "pandas", "scipy", "matplotlib", "scikit-learn"], NUMPY),
     }
 
 
@@ -153,14 +166,22 @@ def run(arguments: list[str]) -> dict[str, tuple[float, float]]:
     if not uv:
         raise SystemExit("uv is missing: ./boot.sh installs it")
     python = corpus.python_identity(options.python)[0]
-    ratios, worst = [], 0.0
-    for name, project in list_projects(uv, python).items():
-        if options.names and name not in options.names:
-            continue
-        best = made.measure({"by hand": functools.partial(by_hand, project, uv, python),
-                             "node": functools.partial(with_node, project, uv, python)}, options.rounds)
-        ratios.append(best["node"] / best["by hand"])
-        print(f"{name}: {best['node']:.2f} / {best['by hand']:.2f} s = {ratios[-1]:.2f}", flush=True)
+    projects = list_projects(uv, python)
+    if unknown := set(options.names) - set(projects):
+        parser.error(f"no project {', '.join(sorted(unknown))}; choose from {', '.join(projects)}")
+    ratios: dict[str, list[float]] = {}
+    worst: dict[str, float] = {}
+    for name in options.names or projects:
+        best = made.measure({"by hand": functools.partial(by_hand, projects[name], uv, python),
+                             "node": functools.partial(with_node, projects[name], uv, python)}, options.rounds)
+        ratio = best["node"] / best["by hand"]
+        print(f"{name}: {best['node']:.2f} / {best['by hand']:.2f} s = {ratio:.2f}", flush=True)
+        group = "few imports, " if name.startswith(FEW) else ""
+        ratios.setdefault(group, []).append(ratio)
         if best["node"] - best["by hand"] > NOTICEABLE_S:
-            worst = max(worst, ratios[-1])
-    return {"median": (statistics.median(ratios), GOAL), "worst that is 1 s slower": (worst, WORST_GOAL)}
+            worst[group] = max(worst.get(group, 0.0), ratio)
+    goals = {}
+    for group, values in ratios.items():
+        goals[group + "median"] = (statistics.median(values), GOAL)
+        goals[group + "worst that is 1 s slower"] = (worst.get(group, 0.0), WORST_GOAL)
+    return goals
