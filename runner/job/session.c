@@ -37,7 +37,6 @@ struct member {
     bool may_pass_on;
     bool has_timed_out;          /* as in struct module_runs */
     bool met_shared_limit;       /* likewise */
-    bool was_completed;          /* it ran to its end in a shared process */
     bool saw_end;                /* its shared process reached the end of pytest */
     struct run_length length;    /* of its first run; zeros before the end of that */
     struct buf printed;          /* its output in a shared process, if it continues alone */
@@ -59,6 +58,8 @@ struct session {
     size_t suite_count;
     uint32_t whole_ms;
     bool outlasts_failures;
+    bool may_replay; /* earlier modules may run again after a crash or a hang */
+    bool *is_fatal;  /* for each module of `suite`, whether a shared process ended in it */
     struct repeat_policy policy;
     struct member *members;
     size_t count;
@@ -486,11 +487,12 @@ static void on_shared_done(void *arg, struct job *job, struct job_result *result
             self->plan.deaths = 0;
         for (size_t i = 0; i < self->shared; i++) {
             size_t at = self->member_indexes[i];
-            if (at == self->count || together->modules[i].state != TOGETHER_OVER)
-                continue;
-            self->members[at].was_completed = true;
-            record_length(self, at, &together->modules[i].verdict);
+            if (at < self->count && together->modules[i].state == TOGETHER_OVER)
+                record_length(self, at, &together->modules[i].verdict);
         }
+        if (together->now > 0 && together->modules[together->now - 1].state != TOGETHER_OVER)
+            for (size_t i = 0; i < self->suite_count; i++)
+                self->is_fatal[i] |= self->suite[i] == self->paths[together->now - 1];
         for (size_t i = 0; i < self->shared; i++) {
             if (self->plan.modules[self->member_indexes[i]] != SESSION_ALONE)
                 continue;
@@ -541,19 +543,26 @@ static void list_module(struct session *self, size_t suite_index, size_t member)
     self->ranges[self->shared++] = self->slices[suite_index];
 }
 
+/* Whether the earlier modules run again before the members in `state`. They do until an
+ * instructor's suite is divided, so that a hang or a crash costs no points in the modules that need
+ * them. A repeat from the start does the same, or else a mark would depend on the load. */
+static bool replays(const struct session *self, enum session_state state)
+{
+    size_t at = 0;
+    while (at < self->count && self->plan.modules[at] != state)
+        at++;
+    if (!self->may_replay || at == self->count)
+        return false;
+    return self->members[at].suite_index == at ? is_in_order(self, at)
+                                               : self->plan.is_undivided && !self->bond;
+}
+
 /* Lists the members that are to share a process, as many as fit into one packet. The others wait
- * for the next process. Before an instructor's suite is divided, the completed modules run again
- * first, so that a hang or a crash costs no points in the modules that need them. */
+ * for the next process. */
 static void list_own_modules(struct session *self)
 {
-    size_t bytes = 0, first = 0;
+    size_t bytes = 0, earlier = replays(self, SESSION_SHARES) ? 0 : self->suite_count;
     self->shared = 0;
-    while (self->plan.modules[first] != SESSION_SHARES)
-        first++;
-    if (self->policy.has_given_tests && !self->policy.is_complete_run && is_in_order(self, first))
-        for (size_t i = 0; i < first; i++)
-            if (self->members[i].was_completed)
-                list_module(self, i, self->count);
     for (size_t i = 0; i < self->count; i++) {
         if (self->plan.modules[i] != SESSION_SHARES)
             continue;
@@ -562,7 +571,11 @@ static void list_own_modules(struct session *self)
             self->plan.modules[i] = SESSION_WAITS;
             continue;
         }
+        for (; earlier < self->members[i].suite_index; earlier++)
+            if (!self->is_fatal[earlier])
+                list_module(self, earlier, self->count);
         list_module(self, self->members[i].suite_index, i);
+        earlier++;
     }
 }
 
@@ -660,6 +673,8 @@ static void on_step(evutil_socket_t fd, short what, void *arg)
         return;
     (void)session_poll(self, self->is_wanted);
     release_unstarted(self);
+    if (self->may_replay)
+        self->plan.has_neighbours = replays(self, SESSION_WAITS);
     struct session_next next = session_plan_next(&self->plan, self->is_late);
     switch (next.act) {
     case SESSION_RUN_TOGETHER:
@@ -704,6 +719,7 @@ struct session *session_start(struct event_base *base, struct engine *engine,
         .suite_count = suite,
         .whole_ms = spec->whole_ms,
         .outlasts_failures = spec->outlasts_failures,
+        .is_fatal = mem_new_array(suite, sizeof *self->is_fatal),
         .policy = {.has_given_tests = spec->has_given_tests,
                    .is_strict = spec->job->asked.is_strict,
                    .is_independent = spec->is_independent,
@@ -723,6 +739,8 @@ struct session *session_start(struct event_base *base, struct engine *engine,
         .ranges = mem_new_array(suite, sizeof *self->ranges),
     };
     self->plan.modules[count] = SESSION_OVER;
+    self->may_replay =
+        spec->has_given_tests && !self->policy.is_complete_run && fits_one_process(spec);
     spec_copy(&self->spec, spec->job);
     if (spec->slices)
         memcpy(self->slices, spec->slices, suite * sizeof *self->slices);
@@ -816,6 +834,7 @@ void session_free(struct session *self)
     free(self->paths);
     free(self->slices);
     free(self->bond);
+    free(self->is_fatal);
     free(self->ranges);
     free(self);
 }

@@ -41,7 +41,7 @@ struct session_plan {
     enum session_state *modules;
     size_t count;
     bool is_undivided;   /* the first process also runs modules of other sessions */
-    bool has_neighbours; /* even one module needs a shared process, which times its start apart */
+    bool has_neighbours; /* even one module shares its process, with imports or earlier modules */
     unsigned deaths;
     bool has_run;
 };

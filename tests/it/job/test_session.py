@@ -217,6 +217,14 @@ def test_a_crash_costs_later_modules_of_an_instructor_no_predecessor(jail: Any) 
         "test_a.py": "passed", "test_b.py": "crashed", "test_c.py": "passed", "test_d.py": "failed"}
 
 
+@pytest.mark.parametrize("options", [(), ("--before", 2, "--from-start")], ids=["first-run", "repeat"])
+def test_the_last_module_follows_its_predecessors_after_a_crash(jail: Any, options: tuple[object, ...]) -> None:
+    """A repeat after load must give the mark of an undisturbed run."""
+    modules = {**NEEDS_FIRST, "test_b.py": "import os\ndef test(): os.abort()"}
+    del modules["test_d.py"]
+    assert outcomes(together(jail, modules, "--graded", "--whole-ms", 60000, *options))["test_c.py"] == "passed"
+
+
 def test_a_run_from_the_start_that_ends_early_still_gives_results(jail: Any) -> None:
     modules = {**NEEDS_FIRST, "test_a.py": "import os\ndef test(): os.abort()"}
     assert outcomes(together(jail, modules, "--before", 1, "--from-start")) == {
