@@ -197,7 +197,7 @@ static size_t cut_file(const struct executor *executor, const struct doc *doc,
     }
     if (is_measured)
         return count;
-    unsigned rest = SLICES - first;
+    size_t rest = SLICES - first;
     count = u64_min(u64_max(count, limits.min_dealt), rest);
     /* Dealing uses all slices, so the rest of a file with bonds is cut evenly instead. */
     for (unsigned part = 0; count > 1 && part < count; part++)
