@@ -31,8 +31,9 @@ if(TARGET it_net_blobs)
     target_link_options(it_net_blobs PRIVATE -Wl,--wrap=blob_file_open)
 endif()
 if(TARGET it_intake_lockin) # A sanitizer turns Landlock off, so this program has none in any build.
-    set_property(TARGET it_intake_lockin PROPERTY LINK_LIBRARIES PkgConfig::CMOCKA)
-    target_sources(it_intake_lockin PRIVATE ../runner/intake/lockin.c ../proto/base/mem.c)
+    set_property(TARGET it_intake_lockin PROPERTY LINK_LIBRARIES PkgConfig::CMOCKA PkgConfig::UTF8PROC)
+    target_sources(it_intake_lockin PRIVATE ../runner/intake/lockin.c ../proto/base/mem.c ../proto/base/buf.c
+                                            ../proto/base/saved.c ../proto/base/utf8.c)
     target_include_directories(it_intake_lockin PRIVATE ${PROJECT_SOURCE_DIR})
     target_compile_definitions(it_intake_lockin PRIVATE _GNU_SOURCE)
 endif()
