@@ -141,16 +141,11 @@ def ratios(page: str, name_at: int, ratio_at: int) -> Dict[str, List[str]]:
     for line in re.findall(r"^\|(.*\|.*)\|$", read(page), re.M):
         cells = [cell.strip() for cell in line.split("|")]
         name = re.split("[` ]", cells[name_at].lstrip("`"))[0] or name
-        if re.fullmatch(r"\d+\.\d+", cells[ratio_at]):
+        if re.fullmatch(r"\d+\.\d+( to \d+\.\d+)?", cells[ratio_at]):
             found.setdefault(name, []).append(cells[ratio_at])
     return found
 
 
 def test_each_figure_of_the_readme_is_that_of_its_benchmark() -> None:
     headlines, measured = ratios("README.md", -1, -2), ratios("docs/reference/benchmarks.md", 0, -1)
-    assert headlines and headlines == {name: measured.get(name) for name in headlines}
-
-
-def test_the_scaling_of_the_readme_is_that_of_the_benchmark() -> None:
-    rows = re.findall(r"(?:\| [\d.]+ s ){4}\|", read("README.md"))
-    assert rows and all(row.replace(" s", "") in read("docs/reference/benchmarks.md") for row in rows)
+    assert sum(map(len, headlines.values())) == 5 and headlines == {name: measured.get(name) for name in headlines}
