@@ -307,11 +307,14 @@ static void orphans_are_awaited_up_to_a_limit(void **unused)
     pid_t brief = leave_orphan("0.3");
     orphans_await(30000);
     assert_int_equal(kill(brief, 0), -1);
+    orphans_adopt();
     pid_t lasting = leave_orphan("300");
     orphans_await(10);
     assert_int_equal(kill(lasting, SIGKILL), 0);
     assert_int_equal(waitpid(lasting, NULL, 0), lasting);
-    assert_int_equal(prctl(PR_SET_CHILD_SUBREAPER, 0), 0);
+    int is_adopting = 1;
+    assert_int_equal(prctl(PR_GET_CHILD_SUBREAPER, &is_adopting), 0);
+    assert_false(is_adopting);
 }
 
 static void many_at_once_keep_apart(void **unused)
