@@ -59,13 +59,15 @@ def test_a_worker_with_a_cleaned_folder_costs_no_mark(tmp_path: Path) -> None:
         worker.wait_until(lambda: logged(worker, "rebuild_passed"), "the rebuild", HANG_S)
 
 
-def test_a_worker_without_its_folders_says_so(tmp_path: Path) -> None:
+def test_a_worker_without_its_folders_says_so_and_restarts(tmp_path: Path) -> None:
     with Mesh(tmp_path, 1, ["--slots", "1"]) as mesh:
         worker = new_worker(mesh, "--slots", "2").start()
         (blobs,) = Path(worker.data).glob("*/blobs")
         shutil.rmtree(blobs)
         assert mark_class(mesh[0], "eva", 4) == [20] * 4
-        assert worker.get("/readyz").status == 503 and logged(worker, "data folder was deleted")
+        assert logged(worker, "data folder was deleted")
+        worker.wait_until(lambda: logged(worker, "node_ready") == 2 and worker.get("/readyz").status == 200,
+                          "the restart", HANG_S)
 
 
 def test_a_full_node_with_a_damaged_pytest_costs_no_mark(tmp_path: Path) -> None:
