@@ -123,7 +123,7 @@ class Installation:
         if not os.path.isfile(self.log):
             return ""
         tree = Tree(self.root)
-        for line in tree.text(self.log).split("\n"):
+        for line in os.fsdecode(tree.read(self.log)).split("\n"):
             folder, *words = line.split("\0")
             if not words:
                 continue
