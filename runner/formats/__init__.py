@@ -164,9 +164,11 @@ class Tree:
 
 
 def decode(data: bytes, errors: str = "replace") -> str:
-    """Decodes UTF-8, or UTF-16 with a byte order mark, and drops zeros. Every line end becomes "\\n"."""
+    """Decodes UTF-8, or UTF-16 with a byte order mark. Every line end becomes "\\n". Zeros are dropped unless `errors`
+    is "strict", because they may be a part of a test's data."""
     text = data.decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", errors)
-    return text.replace("\0", "").replace("\r\n", "\n").replace("\r", "\n")
+    text = text if errors == "strict" else text.replace("\0", "")
+    return text.replace("\r\n", "\n").replace("\r", "\n")
 
 
 class Job(NamedTuple):

@@ -98,3 +98,10 @@ def test_pairs_beside_test_modules_are_data(tmp_path, source, options, is_test, 
 def test_a_wrong_option_is_refused(tmp_path, key, value):
     refusal = formats.survey(tmp_path, PAIR, {key: value}).report["refusal"]
     assert refusal.startswith("testmesh.ini, line 1: %s must" % key)
+
+
+def test_zeros_in_a_pair_are_data(tmp_path):
+    surveyed = formats.survey(tmp_path, {"tests/1.in": "a\0b\n", "tests/1.out": "b\0a\n"})
+    result, = surveyed.run({"main.py": "print(input()[::-1])\n"}).values()
+    wrong, = surveyed.run({"main.py": "print('ba')\n"}).values()
+    assert (result.outcome, wrong.outcome) == ("passed", "failed")
