@@ -39,7 +39,7 @@ class Source(NamedTuple):
 
 
 class Written(NamedTuple):
-    """What the steps of the main job leave for the tests (describe_steps.py)."""
+    """The variables and .env files that the main job's steps leave for the tests (describe_steps.py)."""
     names: AbstractSet[str] = frozenset()    # the variables that they set, also in .env files
     unknown: AbstractSet[str] = frozenset()  # the variables that the job has, but whose values are unknown here
     dotenvs: Dict[str, str] = {}             # the paths of the .env files, each with the file that it is a copy of

@@ -1,4 +1,4 @@
-/* What the checker remembers, and the truth of what ran.
+/* The checker's state, and its record of the modules that really ran.
  *
  * These are the rules that the checker enforces. Search tests/sim/ for a rule's id to see its exact
  * conditions. They allow for the gaps with tokens in docs/internals/protocol.md, "Known gaps".

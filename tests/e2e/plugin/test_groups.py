@@ -167,7 +167,7 @@ def test_too_many_parts_leave_the_modules_whole(node: Node, caller: Caller, tmp_
 FILL = "import os, pytest, state\npytestmark = pytest.mark.xdist_group('db')\n{}def test_fill(): {}; state.ran += 'a'\n"
 READ = ("import pytest, state\ndef test_free(): state.free = 1\nclass TestIt:\n"
         "    pytestmark = pytest.mark.xdist_group('db')\n    def test_read(self): assert state.ran == 'a'\n")
-# What precedes test_fill, and its first statement.
+# The code before test_fill, and the first statement of that test.
 MOVES = {"file": ("", "open('seed.txt').close()"), "import": ("open('seed.txt').close()\n", "pass"),
          "marker": ("@pytest.mark.mesh_local\n", "pass"),
          "home": ("", "open(os.path.expanduser('~/seed.txt')).close()"),
