@@ -166,12 +166,12 @@ def mark_cy_alone(mesh: Mesh, gate: Gate) -> Course:
     return course
 
 
-def wait_confirmed(mesh: Mesh, course: Course, gate: Gate) -> None:
+def wait_confirmed(mesh: Mesh, course: Course, gate: Gate, *other_warnings: str) -> None:
     gate.open(*mesh.nodes)
 
     def is_confirmed() -> bool:
         assert course.students()["Cy"]["mark"] == 20
-        return not provisional_rows(course) and not course.read()["warnings"]
+        return not provisional_rows(course) and course.read()["warnings"] == list(other_warnings)
 
     mesh.wait(is_confirmed, "a result that is not provisional", AGREE_S)
     assert REPLACED not in str(course.get("/attempts", "Cy"))
@@ -213,8 +213,10 @@ def test_a_stored_provisional_mark_is_marked_again_on_request(tmp_path: Path) ->
         course.hand_in("Ana", {"work.py": "pass  # gives the other attempt the time to run again\n"})
         course.wait_marked()
         assert course.students()["Cy"] == stored["Cy"] and provisional_rows(course) == ["Cy"]
+        old_tests, = (why for why in course.read()["warnings"] if REPLACED not in why)
+        assert "Send the tests again" in old_tests
         assert course.ask("POST", course.path + "/retry").status == 200
-        wait_confirmed(mesh, course, gate)
+        wait_confirmed(mesh, course, gate, old_tests)
 
 
 def own_row(node: Node) -> Any:
