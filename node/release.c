@@ -1,10 +1,7 @@
 #include "node/release.h"
 
+#include "node/store/backup.h"
 #include "proto/wire/member.h"
-
-/* The version of the files in the data folder. Increase it whenever the previous release could not
- * read the files that this release writes. */
-#define DATA_FORMAT 11
 
 #define QUOTED(word)  #word
 #define DIGITS(macro) QUOTED(macro)

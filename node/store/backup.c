@@ -24,7 +24,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FORMAT        4 /* Backups of a higher format are refused. */
 #define NODE_FILE_MAX 65536
 
 struct copy {
@@ -226,7 +225,7 @@ int backup_check_format(const char *folder, struct err *err)
     int64_t format = json_in_int(json, "format", 0);
     if (format < 1)
         return err_set(err, ERR_CORRUPT, "%s names no format", path);
-    if (format > FORMAT)
+    if (format > DATA_FORMAT)
         return err_set(
             err, ERR_INVALID,
             "the backup in %s was made by a later release: use that release or a newer one",
@@ -241,7 +240,7 @@ static int write_format(const char *folder, struct err *err)
     int rc = backup_check_format(folder, err);
     if (rc == ERR_INVALID)
         return rc;
-    buf_printf(&text, "{\"format\": %d}\n", FORMAT);
+    buf_printf(&text, "{\"format\": %d}\n", DATA_FORMAT);
     return file_replace(path, text.data, text.len, 0600, err);
 }
 

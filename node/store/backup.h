@@ -12,6 +12,10 @@
 
 #include "node/store/audit.h"
 
+/* The version of the files in the data folder and in a backup. Increase it whenever the previous
+ * release could not read the files that this release writes. */
+#define DATA_FORMAT 11
+
 /* Adds the sound files and records of `data` to the backup `folder`, and replaces damaged copies
  * there. A saved result stays when it expires on the node. A project stored as a patch is a fault
  * if its base is missing. Appends a line for each fault and a summary to `report`.

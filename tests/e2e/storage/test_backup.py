@@ -1,5 +1,6 @@
 """A node and a mesh are saved while they work, and made anew from that."""
 
+import json
 import os
 import subprocess
 from pathlib import Path
@@ -89,7 +90,9 @@ def test_what_is_refused(tmp_path: Path) -> None:
         assert there.returncode == 4 and "has the data of a node" in there.stderr
         none = command("restore", "--data", str(tmp_path / "c"), str(tmp_path / "a"))
         assert none.returncode == 4 and "no backup" in none.stderr
-        (tmp_path / "b" / "backup.json").write_text('{"format": 99}')
+        stated = json.loads((tmp_path / "b" / "backup.json").read_text())["format"]
+        assert f"data format {stated}\n" in command("--version").stdout  # or an earlier release restores a part
+        (tmp_path / "b" / "backup.json").write_text(json.dumps({"format": stated + 1}))
         later = command("restore", "--data", str(tmp_path / "c"), str(tmp_path / "b"))
         assert later.returncode == 4 and "later release" in later.stderr
         assert not os.path.exists(tmp_path / "c")
