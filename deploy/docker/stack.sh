@@ -3,6 +3,30 @@
 # shellcheck shell=bash disable=SC2154
 
 export COMPOSE_PROJECT_NAME=${COMPOSE_PROJECT_NAME:-testmesh}
+
+# saved_setting NAME: prints the value that save_settings stored, unless it did so for another project.
+saved_setting() (
+    project=$COMPOSE_PROJECT_NAME
+    unset "$1"
+    # shellcheck source=/dev/null
+    [[ ! -s $state/docker.env ]] || source "$state/docker.env"
+    [[ $COMPOSE_PROJECT_NAME != "$project" ]] || printf '%s' "${!1:-}"
+)
+
+# A restart keeps the variables that are not set now, so that an upgrade changes no port or package index.
+# Left out are the variables that each start computes, and those that let other machines in.
+keep_settings() {
+    local name value kept=''
+    for name in $(sed -nE 's/^declare -x ([A-Z0-9_]+)=.*/\1/p' "$state/docker.env" |
+        grep -vxE 'NODE_._PORT|HOST_REAL_IP|TESTMESH_(VERSION|REVISION|JOBS|BIND|OPEN|TOKEN_FILE)'); do
+        value=$(saved_setting "$name")
+        [[ -n ${!name+set} || -z $value ]] || { export "$name=$value" && kept+=" $name"; }
+    done
+    [[ -z $kept ]] || step "keeping from the last start (see $(short_path "$state/docker.env")):$kept"
+    first_port=${TESTMESH_PORT:-$first_port} upload_max=${TESTMESH_UPLOAD_MAX:-$upload_max}
+}
+[[ $verb != docker || ! -s $state/docker.env ]] || keep_settings
+
 export TESTMESH_IMAGE=${TESTMESH_IMAGE:-testmesh}
 export HTTP_PORT=${HTTP_PORT:-80}
 stack_url=http://127.0.0.1
@@ -164,9 +188,12 @@ remove_nodes() {
 }
 
 check_stack_ports() {
-    local port
+    local port project
     for port in "$HTTP_PORT" "$NODE_1_PORT" "$NODE_2_PORT" "$NODE_3_PORT" "$NODE_4_PORT"; do
         if is_taken 127.0.0.1 "$port"; then
+            project=$(docker ps --filter "publish=$port/tcp" --format '{{.Label "com.docker.compose.project"}}' | head -n 1)
+            [[ -z $project ]] || say "The Compose project $project uses port $port. If that is your mesh," \
+                "restart it with its data: COMPOSE_PROJECT_NAME=$project ./boot.sh docker" >&2
             die "port $port is taken by another program; choose others: TESTMESH_PORT=6001 HTTP_PORT=8081 ./boot.sh docker"
         fi
     done
@@ -222,6 +249,9 @@ verb_docker() {
     mkdir -p "$state"
     find_engine
     find_compose
+    [[ -n $exposure || -n ${HOST_REAL_IP+set} || -z $(saved_setting HOST_REAL_IP) ]] ||
+        die "the last start served other machines: give --token-file FILE or --open as you did then," \
+            "or serve only this machine with HOST_REAL_IP= ./boot.sh docker"
     choose_addresses
     choose_settings
     build_images node-1 front

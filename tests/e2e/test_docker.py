@@ -295,7 +295,7 @@ def test_the_printed_client_grades_a_class_with_a_token_of_the_manual(stack, tmp
 
 
 def test_a_restart_without_options_keeps_the_tokens(stack):
-    stack.boot("docker")
+    stack.boot("docker", HOST_REAL_IP="")
     assert stack.get("/network").status == 401
 
 

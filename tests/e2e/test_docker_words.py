@@ -6,6 +6,7 @@ import re
 import socket
 import stat
 import subprocess
+from pathlib import Path
 
 import pytest
 from node import ROOT, environment
@@ -53,7 +54,8 @@ class Words:
         env = {name: value for name, value in environment().items() if name not in ("SSL_CERT_FILE", "HOST_REAL_IP")}
         env.update(PATH=f"{self.folder}:{env['PATH']}", FAKE_LOG=self.log, FAKE_KEY=KEY, FAKE_CONTAINER="c0ffee",
                    TESTMESH_STATE=os.path.join(self.folder, "state"), TESTMESH_PORT=str(self.first),
-                   HTTP_PORT=str(self.first + 4), **more)
+                   HTTP_PORT=str(self.first + 4))
+        env = {name: value for name, value in {**env, **more}.items() if value is not None}
         done = subprocess.run([*self.prefix, os.path.join(self.root, "boot.sh"), *words], stdin=subprocess.DEVNULL, env=env,
                               text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60, cwd="/")
         with open(self.log) as file:
@@ -162,6 +164,37 @@ def test_a_port_that_is_taken_is_named(words):
         code, said, calls = words.run("docker")
     assert code == 1 and f"port {words.first + 2} is taken" in said
     assert not [call for call in calls if " up " in call]
+
+
+@pytest.mark.parametrize("project", ["class", ""])
+def test_a_stack_that_compose_started_under_another_name_is_named(words: Words, project: str) -> None:
+    """Other ports would give a second mesh, without the data and tokens of the first."""
+    with socket.create_server(("127.0.0.1", words.first + 4)):
+        code, said, _ = words.run("docker", FAKE_CONTAINER=project)
+    assert code == 1 and (f"COMPOSE_PROJECT_NAME={project} ./boot.sh docker" in said) == bool(project)
+
+
+def test_a_restart_keeps_the_variables_that_are_not_set_again(words: Words) -> None:
+    saved = Path(words.folder, "state", "docker.env")
+    index = "https://ana:s3cret$1@pypi.example.edu/simple"
+    words.run("docker", FAKE_UP="1", PIP_INDEX_URL=index, TESTMESH_UPLOAD_MAX="1G", TESTMESH_SLOTS="3")
+    first = saved.read_text()
+    _, said, _ = words.run("docker", FAKE_UP="1", TESTMESH_PORT=None, HTTP_PORT=None, PIP_INDEX_URL=None)
+    assert saved.read_text() == first and "PIP_INDEX_URL" in said and "s3cret" not in said
+    words.run("docker", FAKE_UP="1", PIP_INDEX_URL="", TESTMESH_SLOTS="2")
+    assert "s3cret" not in saved.read_text() and 'TESTMESH_SLOTS="2"' in saved.read_text()
+    words.run("docker", FAKE_UP="1", COMPOSE_PROJECT_NAME="other")
+    assert 'TESTMESH_UPLOAD_MAX="512M"' in saved.read_text()
+
+
+def test_a_restart_changes_the_access_of_other_machines_only_if_asked(words: Words) -> None:
+    words.run("docker", FAKE_UP="1")
+    before = words.run("docker", FAKE_UP="1", TESTMESH_OPEN="1", HOST_REAL_IP="192.0.2.9")[2]
+    assert "[0.0.0.0 192.0.2.9 " in before[-1]
+    code, said, calls = words.run("docker", FAKE_UP="1")
+    assert code == 1 and "--token-file FILE" in said and calls == before
+    calls = words.run("docker", FAKE_UP="1", HOST_REAL_IP="")[2]
+    assert "[127.0.0.1  " in calls[-1] and "get tokens" in calls[-2]
 
 
 def test_a_container_of_this_machine_is_joined_through_its_network(words):
