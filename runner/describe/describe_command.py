@@ -13,6 +13,9 @@ COVERAGE = re.compile(r"coverage[\d.-]*")
 DJANGO = re.compile(r"django|django-admin(\.py)?|manage(\.py)?")
 INSTALLER = re.compile(r"(?<![\w.-])(?:(?:pip[\d.]*|uv|poetry|pdm|pipenv|flit|conda|mamba|maturin|setup\.py) "
                        r"(?:[^ ;&|]+ ){0,4}(?:install|uninstall|sync|add|develop)|pip-sync|easy_install)(?![\w.-])")
+# Starts a command in the environment that a tool has installed.
+LAUNCHER = re.compile(r"\b(?:uv|poetry|pipenv|pdm|hatch) +run +"
+                      r"(?:(?:-p|--(?:with|group|extra|env-file|python|package|project)) +\S+ +|-\S+ +){0,9}")
 SEPARATOR = re.compile(r"[();|&]+")
 BRANCHES = re.compile(r"\|\|(?! *(true|:|exit|echo))|^ *(\[|test )")
 

@@ -21,6 +21,7 @@ from describe_lists import add_versions, choose_lists, in_plain_form, keep_own
 from describe_local import source_roots
 from describe_origins import find_unsupported
 from describe_places import find_name_clash
+from describe_preparing import note_preparing
 from describe_project import Project
 from describe_python import PythonChoice, find_python, may_need_newer
 from describe_questions import load_answers
@@ -89,6 +90,9 @@ def gather_variables(project: Project, asked: Request, testmesh: Settings, tox: 
                                           steps.written)}
     if job:
         note_missing(project, job, env)
+    if job and steps.preparing and not testmesh.texts.get("migrate"):
+        note_preparing(project, job.title, steps.preparing,
+                       any(each["name"] == "postgresql" for each in services.wanted), bool(steps.task))
     return env, steps
 
 

@@ -72,12 +72,14 @@ def find_job_variables(project: Project, ci: Ci, services: Services, asked: Requ
         obstacle = "the job %s; a --setup can stand for that step" % step
     else:
         obstacle = ""
-    runs_steps = not obstacle and setup is None and asked.lacks_setup
-    steps = find_steps(project, ci, title, known, fixed | set(asked.variables)) if runs_steps else Steps()
+    reads_steps = not unstarted and not of_database and setup is None and asked.lacks_setup
+    steps = find_steps(project, ci, title, known, fixed | set(asked.variables)) if reads_steps else Steps()
+    if obstacle:  # No step runs. If variables are withheld, their note has the advice.
+        steps = Steps(preparing=[] if set(values) & set(uses) else steps.preparing)
     note_names(project, ignored - steps.written.names, "{names} not taken from %s; to set a value, use %s" % (
         title, project.remedy("[env] in testmesh.ini", "--env")))
     if obstacle:
-        return JobVariables(title, {}, set(values) & set(uses), obstacle, needed)
+        return JobVariables(title, {}, set(values) & set(uses), obstacle, needed, steps)
     note_names(project, values, "{names} from " + title)
     return JobVariables(title, values, set(), "", needed, steps)
 

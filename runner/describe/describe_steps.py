@@ -22,6 +22,7 @@ from describe_command import is_installer
 from describe_environ import SWITCH, find_uses
 from describe_job import find_checkout
 from describe_places import is_within
+from describe_preparing import quote_command, seems_to_prepare
 from describe_project import Project
 from describe_services import OF_DATABASE
 from describe_shell import Node, parse
@@ -39,6 +40,7 @@ MANAGES = re.compile(r"((poetry|pipenv|pdm|uv|hatch) run (-\S+ ){0,9})?([\w./-]*
 RUNS_SCRIPT = re.compile(r"^make\b|(?<!manage)\.(py|sh)\b")
 SECRET_MODULES = ("local_settings.py", "settings_local.py", "secrets.py")  # as the client knows them
 QUESTION = re.compile(r"(!|\[\[?|test|grep|command|which|type) ")
+IN_BACKGROUND = re.compile(r" *&(?!&)")
 ASSIGNMENT = re.compile(r"([A-Za-z_]\w*)\+?=")
 # A last `| tee FILE` writes the same file as a redirection.
 LAST_TEE = re.compile(r"""(?m)(?<!\|)\| *tee +(-a +)?([^\s;&|<>-][^\s;&|<>]*)(?: *> */dev/null)? *$""")
@@ -60,6 +62,7 @@ class Steps(NamedTuple):
     task: Dict[str, Any] = {}  # run["steps"]; {} if there is nothing to run
     written: Written = Written()
     missing: List[str] = []  # files of settings that the job reads, and that the upload lacks
+    preparing: List[str] = []  # commands that are passed over, although they seem to prepare the tests
 
 
 def mark_expressions(text: str) -> str:
@@ -108,6 +111,7 @@ class Chooser:
         self.names: Dict[str, Dict[str, bool]] = {}  # the variables that were written to each file
         self.copied: Dict[str, str] = {}   # the origin of each .env file
         self.missing: List[str] = []
+        self.preparing: List[str] = []
 
     def locate(self, word: str) -> str:
         word = re.sub(r"^\$\{?GITHUB_ENV\}?$", GITHUB_ENV, word)
@@ -233,6 +237,9 @@ class Chooser:
         for each in [*simple, *(each for each in node.needs if node.kind != "|" and not each.kind and runs)]:
             self.follow(each, around, runs)
         if not runs:
+            if not self.tests and not IN_BACKGROUND.match(self.script, node.end) and any(
+                    seems_to_prepare(words) for words in map(list_words, simple) if not RUNS.match(" ".join(words))):
+                self.preparing.append(quote_command(source, self.relative(self.folder)))
             return passed_over
         self.known.update((word.text, True) for word in node.words[:1] if node.kind == "for")
         folder, around = self.folder, node.redirections or around
@@ -350,7 +357,7 @@ def find_steps(project: Project, ci: Ci, title: str, given: Set[str], fixed: Set
     found = [(chooser.read_step(at, step), chooser.has_effect) for at, step in steps]
     missing = sorted({os.path.relpath(path, chooser.checkout) for path in chooser.missing})
     if not any(has_effect for _, has_effect in found):
-        return Steps(missing=missing)
+        return Steps(missing=missing, preparing=chooser.preparing)
     dotenvs = [path for path, names in chooser.names.items()
                if names and chooser.made.get(path) and chooser.is_for_project(path)]
     variables = [*(chooser.names.get(path, {}) for path in [*dotenvs, GITHUB_ENV]), chooser.exported]
@@ -365,4 +372,5 @@ def find_steps(project: Project, ci: Ci, title: str, given: Set[str], fixed: Set
         "loaded": [os.path.relpath(path, chooser.checkout) for path in list_loaded(chooser, dotenvs)],
         "ignored": ignored,
     }, Written(names, unknown,
-               {chooser.relative(path): chooser.relative(chooser.copied.get(path, path)) for path in dotenvs}), missing)
+               {chooser.relative(path): chooser.relative(chooser.copied.get(path, path)) for path in dotenvs}),
+        missing, chooser.preparing)

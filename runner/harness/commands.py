@@ -35,6 +35,8 @@ DEPTH_MAX = 100  # of nested folders; copying takes two descriptors for each lev
 FOLDER_BYTES_MAX = 2048
 ENTRY_BYTES = 1024  # each file or folder counts at least this much against bytes_max
 PR_SET_DUMPABLE = 4
+NOT_FOUND = 127  # the shell's status for a missing program
+LAUNCHER = re.compile(r"\b(uv|poetry|pipenv|pdm|hatch) run\b")
 NODE_ERRNOS = (errno.ENOSPC, errno.EDQUOT, errno.EIO, errno.EROFS, errno.ENFILE)
 SETTINGS = ("conftest.py", *places.PYTEST_SETTINGS)
 # Matches a package or a compiled module, which Python imports in preference to NAME.py. The first group is NAME.
@@ -174,8 +176,10 @@ def run_commands(folder: str, task: dict[str, Any]) -> str:
         status = subprocess.call(["/bin/sh", "-ec", command], cwd=folder, stdin=subprocess.DEVNULL,
                                  start_new_session=True, env={"PYTHONUNBUFFERED": "1", **os.environ})
         if status != 0:
-            return "%s `%.300s` ended with %s %d" % (
-                task["title"], command, "status" if status > 0 else "signal", abs(status))
+            launcher = LAUNCHER.search(command) if status == NOT_FOUND else None
+            hint = " (the packages are installed: leave out `%s run`)" % launcher[1] if launcher else ""
+            return "%s `%.300s` ended with %s %d%s" % (
+                task["title"], command, "status" if status > 0 else "signal", abs(status), hint)
     return ""
 
 

@@ -51,3 +51,18 @@ def test_the_first_note_of_a_red_run_quotes_the_failed_step(node: Node) -> None:
         assert row["failed"] == 1 and row["note_codes"][0] == "job-steps", row
         assert "`cp $(cat name) b` ended with status 1" in row["notes"][0]
         assert SECRET not in str(row)
+
+
+def test_a_red_run_says_how_to_state_the_commands_that_did_not_run(node: Node) -> None:
+    steps = ["uv sync\nuv run ruff check .", "uv run python init_test_db.py"]
+    files = {"test_a.py": "def test_it(): open('a.db')\n", "init_test_db.py": "open('a.db', 'w')\n"}
+    row = run(node, steps, files)
+    assert row["failed"] == 1 and row["note_codes"][0] == "job-steps", row
+    assert run(node, steps, {**files, "testmesh.ini": row["notes"][0].rpartition(": ")[2]})["nota"] == 20
+    row = run(node, steps, {**files, "a.db": ""})
+    assert row["nota"] == 20 and "job-steps" not in row.get("note_codes", ()), row
+
+
+def test_a_set_up_command_with_a_launcher_gets_advice(node: Node) -> None:
+    row = run(node, [], {"test_a.py": "def test_it(): pass\n"}, setup="pipenv run python -V")
+    assert "leave out `pipenv run`" in str(row), row

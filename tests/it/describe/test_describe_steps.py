@@ -186,3 +186,48 @@ def test_a_set_up_command_replaces_the_steps(tmp_path: Path, flags: str, ini: st
 def test_a_written_dotenv_replaces_the_guesses(tmp_path: Path, steps: list[str], is_guessed: bool, runs: bool) -> None:
     found = describe_job(tmp_path, *steps, "pytest")
     assert ("KEY" in found["run"]["env"], bool(found["setup"])) == (is_guessed, runs)
+
+
+POSTGRES = {"db": {"image": "postgres:16", "env": {"POSTGRES_PASSWORD": "a"}, "ports": ["5432:5432"]}}
+
+
+def list_advice(root: Path, *steps: Any, **keys: Any) -> list[str]:
+    found = describe_job(root, *steps, "pytest", "python after.py", **keys)
+    return [note for note, code in zip(found["notes"], found["note_codes"]) if code == "job-steps"]
+
+
+@pytest.mark.parametrize("step, line", [
+    ("python scripts/init_test_db.py", "python scripts/init_test_db.py"),
+    ("uv sync\nuv run --frozen piccolo migrations forwards a\nruff check .\npoetry run alembic \\\n  upgrade head",
+     "piccolo migrations forwards a && alembic upgrade head"),
+    ("uv run --with a --env-file .env.ci tools/tables.py 'a  b'", "python tools/tables.py 'a  b'"),
+    ("make tables && make lint", "make tables"), ("cat a.sql | sqlite3 a.db", "cat a.sql | sqlite3 a.db"),
+    ({"run": "bash ../ci/data.sh", "working-directory": "web"}, "(cd web && bash ../ci/data.sh)"),
+    ("KEY='a b' pipenv run flask db upgrade ${{ secrets.A }} pg://a:b@c", "KEY=… flask db upgrade … pg://***@c"),
+    ("python - <<E\ncreate()\nE\npython -m shop.seed", "python -m shop.seed"),
+    ("python server.py &\npython seed.py", "python seed.py")])
+def test_preparing_commands_that_do_not_run_are_named(tmp_path: Path, step: Any, line: str) -> None:
+    [note] = list_advice(tmp_path, step)
+    assert note.endswith(" testmesh.ini: setup = " + line)
+
+
+def test_other_commands_that_do_not_run_are_not_named(tmp_path: Path) -> None:
+    assert not list_advice(
+        tmp_path, "python -m pip install --upgrade pip\nsudo apt-get upgrade\nnpm run generate\nuv venv --seed",
+        "flake8 migrations seed.py\nblack --check .\nmypy db\npython -m pylint db\nmake lint\nmake install-dev",
+        "./scripts/check_style.sh\nalembic check\npython -m compileall .\npython setup.py sdist\npython --version",
+        "pg_isready -d db\n./wait-for-it.sh db:5432\ndocker compose up -d db\ngit submodule update --init\nls db",
+        "python manage.py migrate\npoetry config virtualenvs.create false\ncurl -s x/get.py | python -\nrm -r db",
+        "echo ${{ secrets.A }} > db/init.sql", {"if": "failure()", "run": "python seed.py"})
+
+
+@pytest.mark.parametrize("steps, keys, end", [
+    (["touch a"], {}, "testmesh.ini, where it replaces all steps of the job: setup = python seed.py"),
+    ([], {"flags": FLAGS + " --url"}, "add --setup 'python seed.py'"),
+    (["touch a"], {"services": POSTGRES, "flags": FLAGS + " --url"}, ": migrate = python seed.py"),
+    (["psql -f a.sql"], {"services": POSTGRES}, ": migrate = psql -f a.sql && python seed.py"),
+    ([], {"services": POSTGRES, "files": {"testmesh.ini": "migrate = a"}}, ""),
+    ([], {"files": {"testmesh.ini": "setup ="}}, ""), ([], {"flags": "3.11 --as-author"}, "")])
+def test_how_to_state_preparing_commands(tmp_path: Path, steps: list[str], keys: dict[str, Any], end: str) -> None:
+    notes = list_advice(tmp_path, *steps, "python seed.py", **keys)
+    assert [note[-len(end):] for note in notes] == [end] * bool(end)
