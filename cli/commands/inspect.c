@@ -1,6 +1,7 @@
 /* inspect: says what a node would make of an upload. It needs no node, and runs no project code. */
 #include "cli/client.h"
 #include "cli/instructor.h"
+#include "cli/link.h"
 #include "cli/local.h"
 #include "cli/tabular.h"
 #include "cli/text.h"
@@ -81,8 +82,9 @@ static json_t *describe(const struct inspect_options *self, const struct unpack 
     owned_mem char *program = mem_printf("/proc/%d/fd/%d", (int)getpid(), fd);
     owned_mem char *settings =
         mem_printf("--settings=%s", unpack->settings ? unpack->settings : "");
-    const char *const argv[] = {self->python, "-I",          program, unpack->tree,
-                                settings,     "--as-author", flag,    NULL};
+    const char *const argv[] = {self->python,    "-I",     program,
+                                unpack->tree,    settings, "--as-author",
+                                "--lacks-setup", flag,     NULL};
     const struct local_run spec = {
         .argv = argv, .timeout_ms = DESCRIBE_MS, .output_max = DESCRIBE_MAX};
     owned_buf out = BUF_INIT;
@@ -487,6 +489,8 @@ static int unpack_all(struct inspection *self, const struct opt_list *operands, 
     const struct inspect_options *options = self->options;
     struct client_upload upload = {0};
     owned_instructor instructor = {0};
+    if (link_is_repository(operands->items[0]) && access(operands->items[0], F_OK) != 0)
+        return err_set(err, ERR_INVALID, "inspect takes no URL: clone the repository first");
     if (options->tests != NULL &&
         (instructor_pack(&instructor, options->tests, &(struct opt_list){0}, operands, &upload,
                          err) != 0 ||

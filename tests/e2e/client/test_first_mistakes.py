@@ -84,6 +84,18 @@ def test_complete_or_deliberate_folders_of_tests_are_sent(given: str) -> None:
     assert client("run", *given.split()).returncode == 8  # no node answers
 
 
+def test_inspect_with_a_url() -> None:
+    done = client("inspect", "https://127.0.0.1:1/a/b")
+    assert done.returncode == 4 and "clone the repository" in done.stderr, done
+
+
+def test_inspect_reads_the_steps_of_a_job_as_a_node_does() -> None:
+    Path("adder/.github/workflows").mkdir(parents=True)
+    Path("adder/.github/workflows/ci.yml").write_text(
+        "jobs:\n  a:\n    steps:\n    - run: python seed.py\n    - run: pytest\n")
+    assert "setup = python seed.py" in client("inspect", "adder").stdout
+
+
 def test_a_class_without_tests(node: Node) -> None:
     done = client("run", "class", node=node)
     assert done.returncode == 5 and done.stdout.count("--tests") == 1, done
