@@ -63,6 +63,7 @@ Frame = Tuple[str, int, str]  # path relative to the project, line number, sourc
 
 # Knows the options that install optional packages. payload.py sets it for jobs that get such advice.
 adviser: Optional[advice.Adviser] = None
+is_mirror = False  # the tests have the packages of the caller's machine, whatever the project lists
 
 
 class Known(str):
@@ -334,6 +335,8 @@ class Causes:
             return "; that is the project's own package, which is not among its files"
         if installed.read_run(self.root).get("has_fixed_packages"):
             return "; only the instructor's packages are installed, and a project's list cannot add any"
+        if is_mirror:
+            return "; if %s comes from a package, install that package where you run pytest" % name
         path = self._find_sign(LISTED, re.escape(name).replace("_", "[-_.]"))
         if path:
             remedy = ": --with PACKAGE adds it" if is_url() else \

@@ -42,7 +42,7 @@ def run(job, fds, root):
 
             locales.withhold_unusable(job)
             callers_path = import_path.ImportPath(root)
-        is_mirror = job["kind"] in NEED_PYTEST and job["asked"]["is_mirror"]
+        cause.is_mirror = is_mirror = job["kind"] in NEED_PYTEST and job["asked"]["is_mirror"]
         if is_mirror:
             locales.adopt(job, root)
         if job["kind"] in NEED_PYTEST and not is_isolated(job):

@@ -18,6 +18,8 @@ from testmesh.plugin import settings
 
 OLDEST_PYTEST = 7  # The oldest major version in which --mesh works. This module must still load in older ones.
 WORKER_VARIABLE = "TESTMESH_LOCAL_WORKER"  # set for a worker of --mesh-local-parallel, which removes it
+NO_NODE_ADVICE = ("\nStart a node with `testmesh node`, or name one with --mesh=URL or TESTMESH_NODE. "
+                  "With --mesh-or-local, the tests run here if none responds.")
 HOST_AND_PORT = re.compile(r"[A-Za-z0-9.-]+:[0-9]+|\[[0-9A-Fa-f:]+\]:[0-9]+")
 
 
@@ -157,7 +159,8 @@ def pytest_load_initial_conftests(early_config: pytest.Config, parser: pytest.Pa
         node.ping()
     except (client.NoNode, client.Refused) as error:
         if not (options.mesh_or_local and isinstance(error, (client.NoNode, client.OlderNode))):
-            raise pytest.UsageError(f"--mesh: {error}") from None
+            advice = NO_NODE_ADVICE if isinstance(error, client.NoNode) else ""
+            raise pytest.UsageError(f"--mesh: {error}{advice}") from None
         warn_of_local_run(early_config, original_args, [f"{error}: the tests run here"])
         type(early_config)._validate_plugins(early_config)
         yield

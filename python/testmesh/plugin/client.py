@@ -43,6 +43,7 @@ CHUNK_BYTES = 1 << 16
 GATEWAY_ERRORS = (502, 503, 504)  # a reverse proxy sends these if its node is down
 REDIRECTS = range(300, 400)
 UNAUTHORIZED = 401
+NOT_A_NODE = (400, 404)  # no node responds so to /ping
 UNKNOWN_ISSUER = range(18, 22)  # codes of OpenSSL's verification
 ACCEPT_GZIP_JSON = {"Accept": "application/json", "Accept-Encoding": "gzip"}
 
@@ -212,7 +213,7 @@ class Node:
     def _parse_url(address: str) -> str:
         url = (address if "://" in address else "http://" + address).rstrip("/")
         parts = urllib.parse.urlsplit(url)
-        if parts.scheme not in ("http", "https") or not parts.hostname:
+        if parts.scheme not in ("http", "https") or not parts.hostname or parts.hostname.isdigit():
             raise Refused(0, "", f"{address[:200]!r} is not the URL of a node, such as {DEFAULT_URL}")
         return url
 
@@ -307,6 +308,10 @@ class Node:
                 if not self.urls[1:]:
                     raise
                 pong = self.request("GET", "/ping", timeout=PING_TIMEOUT_S)
+            except Refused as error:
+                if error.status in NOT_A_NODE:
+                    raise Refused(error.status, error.code, f"{self.name} is not a testmesh node ({error})") from None
+                raise
             self.check_version(pong)
 
     def check_version(self, pong: Any) -> None:

@@ -134,11 +134,21 @@ class Command:
         arguments = without(self._split(args), lambda arg: not (arg.is_known or arg.name.startswith("--mesh")))
         return [text for arg in arguments for text in arg.to_argv()]
 
+    def advise(self, unknown: str) -> str:
+        """Says what to do about an unknown option. It may be one of `testmesh run`."""
+        if unknown in ("--test-timeout", "--timeout"):
+            return "to limit the time of each test, install pytest-timeout and use --timeout=SECONDS"
+        if "--mesh" + unknown[1:] in self._list_actions():
+            return "write --mesh" + unknown[1:]
+        return "for a plugin that only the mesh installs, add --mesh-mode=detect"
+
+    def _list_actions(self) -> Any:
+        return (getattr(self.parser, "optparser", None) or self.parser._getparser())._option_string_actions
+
     def _split(self, args: Iterable[str]) -> Iterator[Argument]:
         """Groups options with their values as argparse does. An unknown option's value is taken for a positional
         one."""
-        actions = (getattr(self.parser, "optparser", None) or self.parser._getparser())._option_string_actions
-        left = list(args)
+        actions, left = self._list_actions(), list(args)
         while left:
             text = left.pop(0)
             if text == "--":

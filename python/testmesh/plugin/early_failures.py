@@ -14,6 +14,7 @@ from testmesh.plugin.reports import Translator
 Record = dict[str, Any]
 
 SHOWN_MAX = 20
+LONG_MAX = 5  # long tests that are named while they run
 MESSAGE_MAX = 200
 
 
@@ -33,6 +34,7 @@ class EarlyFailures:
         self.excused: set[str] = set()  # such modules, and those that share a group with them
         self.linked: list[set[str]] = []  # the modules of each unit (mirror/units.py)
         self.running: set[str] = set()  # tests that have run for a while, by their ids on the mesh
+        self.long: set[str] = set()  # the running tests that have been printed
         self.was_divided = False  # a test has failed in a process that had only a part of the suite
 
     def reset(self) -> None:
@@ -60,6 +62,10 @@ class EarlyFailures:
 
     def add_turn(self, turn: Record) -> None:
         (self.running.add if turn["is_running"] else self.running.discard)(turn["test"])
+        if turn["is_running"] and turn["is_long"] and turn["test"] not in self.long and len(self.long) < LONG_MAX:
+            hint = "" if self.long else "; if it hangs, pytest-timeout's --timeout=10 shows where"
+            self.long.add(turn["test"])
+            self.write(f"running {self.layout.local_id(turn['test'])}, for over 10 s{hint}", False)
 
     def name_running(self) -> list[str]:
         return [f"this test was still running: {name}" for name in sorted(map(self.layout.local_id, self.running))]

@@ -142,7 +142,7 @@ class MeshRun:
     def pytest_cmdline_main(self) -> Generator[None, Any, None]:
         if self.mistyped:
             raise pytest.UsageError(f"--mesh: unrecognized arguments: {' '.join(self.mistyped)}; "
-                                    "for a plugin that only the mesh installs, add --mesh-mode=detect")
+                                    f"{self.command.advise(self.mistyped[0])}")
         option = self.config.option
         self.has_workers = xdist.has_workers(self.config, self.command)
         self.parallel.read_options(self.command)

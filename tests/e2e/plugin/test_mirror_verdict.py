@@ -178,6 +178,27 @@ def test_ctrl_c_names_the_running_test(suite: Suite) -> None:
     assert "still running: test_a.py::test_hangs" in text and "test_slow" not in text, text
 
 
+@pytest.mark.soak
+def test_a_long_test_is_named_while_it_runs(suite: Suite) -> None:
+    suite.write(test_a="def test_slow(): time.sleep(1)\ndef test_hangs(): time.sleep(30)\n")
+    argv, env = suite.caller.command(f"--mesh={suite.node.address}", "-q", **suite.variables)
+    with subprocess.Popen(argv, cwd=suite.folder, env=env, stdout=subprocess.PIPE, text=True) as process:
+        line = next((line for line in process.stdout or () if "for over 10 s" in line), "")
+        process.terminate()
+    assert "test_a.py::test_hangs" in line and "pytest-timeout" in line
+
+
+def test_a_missing_package_must_be_installed_here(suite: Suite) -> None:
+    suite.write(test_a="def test_it(): import made_up\n")
+    text = suite.run("1 failed")
+    assert "install that package" in text and "requirements.txt" not in text, text
+
+
+def test_a_path_after_the_address_of_a_node(suite: Suite) -> None:
+    done = suite.caller.run(suite.folder, f"--mesh={suite.node.address}/api")
+    assert done.returncode == 4 and f"{suite.node.address}/api is not a testmesh node" in done.stderr, done
+
+
 def test_notes_appear_where_they_help(suite: Suite) -> None:
     suite.write(test_a=GOOD, test_b="def test_denied(): raise PermissionError\n",
                 test_c="@pytest.mark.mesh_local\ndef test_slow(): time.sleep(3)\n")

@@ -154,6 +154,8 @@ def test_no_node_answers(tmp_path):
     done = run(folder, "--mesh", "http://127.0.0.1:1")
     assert done.returncode == 4 and not done.stdout
     assert done.stderr.startswith("ERROR: --mesh: no node answers at http://127.0.0.1:1 (")
+    assert "`testmesh node`" in done.stderr and "--mesh-or-local" in done.stderr
+    assert "'0' is not the URL of a node" in run(folder, "--mesh=0").stderr  # a port; as a host, it is this machine
     done = run(folder, "--mesh=http://127.0.0.1:1", "--mesh-or-local")
     assert done.returncode == 0 and "the tests run here" in done.stdout and "1 passed" in done.stdout
 

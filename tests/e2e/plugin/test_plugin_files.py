@@ -117,6 +117,15 @@ def test_a_mistyped_option_sends_nothing(caller, tmp_path):
     assert done.returncode == 4 and "unrecognized arguments: --verbsoe;" in done.stderr and not tap.files(), done
 
 
+@pytest.mark.parametrize(("option", "advice"), [
+    ("--test-timeout=2s", "install pytest-timeout"), ("--timeout=2", "install pytest-timeout"),
+    ("--include=.env", "write --mesh-include")])
+def test_an_option_of_the_client_gets_its_counterpart(caller, tmp_path, option, advice):
+    with mock_node(lambda body: (500, {})) as tap:
+        done = caller.run(write(tmp_path, FINE), f"--mesh={tap.address}", option)
+    assert done.returncode == 4 and advice in done.stderr and "detect" not in done.stderr, done
+
+
 def test_a_tree_that_differs_twice_is_a_fault_of_the_mesh(caller, tmp_path):
     with mock_node(lambda body: (202, {"id": "1", "tree": "0" * 64})) as tap:
         done = caller.run(write(tmp_path, FINE), f"--mesh={tap.address}", "--mesh-mode=detect")
