@@ -50,12 +50,30 @@ static void convert(const char *to, const char *from, const char *bytes, size_t 
         iconv_close(converter);
 }
 
+/* Returns the offset of the first unit of UTF-16LE that ends a line of single bytes, as `echo >>`
+ * appends it; else `len`. Such a line would become CJK, and its end a lone letter of Gurmukhi. In
+ * real text, that letter follows a space or stands beside another one. */
+static size_t find_appended_line(const unsigned char *at, size_t len)
+{
+    for (size_t i = 4; i + 1 < len; i += 2)
+        if (at[i + 1] == '\n' &&
+            (at[i] == '\r' || (at[i - 1] >= ' ' && (i + 3 >= len || at[i + 3] != '\n'))))
+            return i;
+    return len;
+}
+
 size_t saved_decode(const void *bytes, size_t len, struct buf *out)
 {
     owned_buf converted = BUF_INIT;
     const char *at = bytes, *utf16 = find_utf16(at, len);
     if (utf16) {
-        convert("UTF-8", utf16, at, len, &converted);
+        size_t end = *at == '\xff' ? find_appended_line(bytes, len) : len;
+        buf_reserve(&converted, 2 * len); /* a reallocation would leave a copy */
+        convert("UTF-8", utf16, at, end, &converted);
+        if (end < len) {
+            buf_putc(&converted, '\xff');
+            convert("UTF-8", utf16, at + end + 2, len - end - 2, &converted);
+        }
         at = converted.data;
         len = converted.len;
     }

@@ -1,13 +1,15 @@
 """An instructor's file in a code page is refused with its line, because its letters are ambiguous."""
 from __future__ import annotations
 
+import subprocess
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 import worksheets
 import zips
 from course import STAFF, Course, ask, token_options
-from node import Answer, Node
+from node import PROGRAM, Answer, Node
 
 pytestmark = pytest.mark.ci
 
@@ -81,6 +83,20 @@ def test_a_worksheet_and_its_groups(school: Node, path: str) -> None:
 def test_a_roster(school: Node, roster: str, line: int) -> None:
     assert refusal(create(school, {}, roster.format(*NAMES).encode("cp1251"))) == advice(line)
     assert sorted(Course.create(school, STAFF, TESTS, roster.format(*NAMES).encode("utf-16")).links) == NAMES
+
+
+@pytest.mark.parametrize("added", ["Eva\n", "Inês\n", "Eva Dias\r\n", "Ines\nJoao\n", "Ines\n"])
+def test_lines_that_were_appended_to_utf_16(school: Node, added: str) -> None:
+    assert refusal(create(school, {}, "Ana\r\nRui\r\n".encode("utf-16") + added.encode())) == advice(3)
+
+
+def test_a_token_that_was_appended_to_utf_16(tmp_path: Path) -> None:
+    tokens = tmp_path / "tokens"
+    tokens.touch(0o600)
+    tokens.write_bytes(f"{STAFF}\r\n".encode("utf-16") + b"x" * 33 + b"\n")
+    command = [PROGRAM, "node", "--token-file", tokens, "--data", tmp_path / "data", "--listen", "127.0.0.1:0"]
+    assert "line 2 is not UTF-8" in subprocess.run(command, capture_output=True, text=True, check=False,
+                                                   timeout=60).stderr
 
 
 @pytest.mark.parametrize("text, encoding", [("[env]\nA = błąd", "cp1250"), ("[env]\nA = błąd", "utf-16-le"),

@@ -108,6 +108,12 @@ static void test_how_people_save_it(void **unused)
     SAVED("a = 1\r\nb\0=\0001\0\r\0\n\0", "a = 1\nb=1\n");
     SAVED("b\0=\0001\0\n\0a = 1\n", "b=1\na = 1\n");
     SAVED("\xff\xfe`O}Y\n\0", "\xe4\xbd\xa0\xe5\xa5\xbd\n"); /* two letters, all bytes ASCII */
+    /* Lines of single bytes after UTF-16, and real letters that have the byte of a line end. */
+    SAVED("\xff\xfex\0\n\0Eva\nIvo\n", "x\n\u7645\ufffd\u7649\u0a6f");
+    SAVED("\xff\xfex\0\n\0Ines\r\n\r\n", "x\n\u6e49\u7365\ufffd\u0a0d");
+    SAVED("\xff\xfe\x30\n.\n \0(\n\n\0Qg\nN", "\u0a30\u0a2e \u0a28\n\u6751\u4e0a");
+    SAVED("\xff\xfe& 0\n.\n", "\u2026\u0a30\u0a2e");
+    SAVED("\xfe\xffgQN\n", "\u6751\u4e0a");
 }
 
 int main(void)
