@@ -10,6 +10,7 @@
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/base/saved.h"
+#include "proto/base/str.h"
 #include "proto/base/u64.h"
 
 #include <ctype.h>
@@ -57,6 +58,16 @@ bool columns_is_excused(const char *text) { return is_one_of(text, "EX|Excused|E
 
 bool columns_read_mark(const char *text, uint32_t *hundredths)
 {
+    owned_mem char *plain = NULL;
+    const char *exponent = text + strspn(text, DIGITS ".,");
+    if (exponent > text && toupper((unsigned char)*exponent) == 'E') { /* "2,00E+01" */
+        owned_mem char *number = mem_strdup(text);
+        char *comma = strchr(number, ','), *end;
+        if (comma)
+            *comma = '.';
+        double value = strtod(number, &end);
+        text = *end ? text : (plain = mem_printf("%.5f", value));
+    }
     if (*text != '0' || text[strspn(text, "0.,")])
         return mark_read_out_of(text, hundredths);
     *hundredths = 0;
@@ -216,7 +227,7 @@ static uint32_t find_usual_maximum(const struct columns *self, const struct shee
         if (!columns_is_student(self, sheet, r))
             continue;
         students++;
-        if (!mark_read_out_of(sheet_text(sheet, r, column), &value))
+        if (!columns_read_mark(sheet_text(sheet, r, column), &value) || value == 0)
             continue;
         numbers++;
         uint32_t *count = table_at(&counts, hash_u64(&value, sizeof value));
@@ -232,9 +243,10 @@ static uint32_t find_usual_maximum(const struct columns *self, const struct shee
 
 static bool is_mark(const char *text, void *arg)
 {
+    uint32_t value;
     (void)arg;
-    return !text[strspn(text, DIGITS ".,")] || columns_is_unmarked(text) ||
-           columns_is_excused(text);
+    return !text[strspn(text, DIGITS ".,")] || columns_read_mark(text, &value) ||
+           columns_is_unmarked(text) || columns_is_excused(text);
 }
 
 /* Says whether the cell equals the first one, which is remembered in `arg`. */
@@ -394,10 +406,12 @@ static struct assignment read_title(const struct columns *self, const char *titl
         if (isdigit((unsigned char)*points))
             return make_assignment(PLATFORM_BLACKBOARD, title, end, points);
     }
-    end = self->platform == PLATFORM_CANVAS ? strrchr(title, '(') : NULL;
-    size_t digits = end ? strspn(end + 1, DIGITS) : 0;
-    if (digits > 0 && strcmp(end + 1 + digits, ")") == 0)
-        return make_assignment(PLATFORM_CANVAS, title, end, "");
+    for (end = title; self->platform == PLATFORM_CANVAS && *end; end++) {
+        size_t bracket = *end == '(' ? 1 : str_starts_with(end, "（") ? strlen("（") : 0;
+        size_t digits = bracket ? strspn(end + bracket, DIGITS) : 0;
+        if (digits > 0 && is_one_of(end + bracket + digits, ")|）|"))
+            return make_assignment(PLATFORM_CANVAS, title, end, "");
+    }
     return (struct assignment){0};
 }
 
@@ -439,7 +453,7 @@ static void find_assignment_maximum(struct columns *self, const struct sheet *sh
     for (size_t r = sheet->head + 1; self->platform == PLATFORM_CANVAS && r < sheet->row_count &&
                                      !columns_is_student(self, sheet, r);
          r++)
-        if (mark_read_out_of(sheet_text(sheet, r, self->mark), &value))
+        if (columns_read_mark(sheet_text(sheet, r, self->mark), &value) && value > 0)
             self->out_of = value;
 }
 
@@ -631,7 +645,7 @@ int columns_find_students(struct columns *out, const struct sheet *sheet, struct
 }
 
 /* Takes the only column with a title such as "Grade", unless the table's maximum is unclear. */
-static void find_titled_mark(struct columns *self, const struct sheet *sheet)
+static int find_titled_mark(struct columns *self, const struct sheet *sheet, struct err *err)
 {
     size_t found = SHEET_NONE, count = 0, odd, maximum = sheet_find_title(sheet, "Maximum grade");
     for (size_t c = 0; c < sheet_columns(sheet) && c < TITLES_MAX; c++) {
@@ -641,11 +655,16 @@ static void find_titled_mark(struct columns *self, const struct sheet *sheet)
         }
     }
     uint32_t out_of = find_usual_maximum(self, sheet, maximum, &odd);
-    if (count != 1 || (maximum != SHEET_NONE && out_of == 0))
-        return;
+    if (count != 1)
+        return 0;
+    if (maximum != SHEET_NONE && out_of == 0)
+        return err_refuse(err, ERR_UNPROCESSABLE, "worksheet-column",
+                          "the column \"%s\" has no number that most rows share",
+                          title_of(sheet, maximum));
     self->mark = found;
     self->maximum = maximum;
     self->out_of = out_of;
+    return 0;
 }
 
 int columns_find(struct columns *out, const struct sheet *sheet, const char *wanted,
@@ -656,8 +675,8 @@ int columns_find(struct columns *out, const struct sheet *sheet, const char *wan
     size_t last = SHEET_NONE, assignments = count_assignments(out, sheet, &last);
     if (assignments == 1)
         out->mark = last;
-    if (assignments == 0 && out->mark == SHEET_NONE && !wanted)
-        find_titled_mark(out, sheet);
+    if (assignments == 0 && out->mark == SHEET_NONE && !wanted && find_titled_mark(out, sheet, err))
+        return err->code;
     if (wanted && find_wanted(out, sheet, wanted, err))
         return err->code;
     if (out->mark == SHEET_NONE)

@@ -210,7 +210,7 @@ static void warn_of_odd_maximum(const struct filler *self, size_t row)
     owned_buf text = BUF_INIT;
     uint32_t stated;
     if (columns->maximum == SHEET_NONE ||
-        (mark_read_out_of(sheet_text(self->sheet, row, columns->maximum), &stated) &&
+        (columns_read_mark(sheet_text(self->sheet, row, columns->maximum), &stated) &&
          stated == columns->out_of))
         return;
     buf_puts(&text, "the maximum in the row of ");

@@ -336,6 +336,22 @@ static void a_canvas_column_is_never_guessed(void **unused)
     changes(CANVAS("Lab", "lab") "Ana Silva,1,A,,{>25.00}\n", pupils, 1, 0);
 }
 
+static void a_spreadsheet_may_have_changed_numbers_and_brackets(void **unused)
+{
+    (void)unused;
+    struct summary_project ana[] = {project("Ana", "Ana_1_assignsubmission_file")};
+    struct summary_project pupils[] = {project("silvaana", "silvaana_1_5550_calc.py")};
+    changes("Identifier,Full name,Grade,Maximum grade\nParticipant 1,Ana,{>15.00},3.000E+01\n", ana,
+            1, 0);
+    assert_int_equal(count_notes(WORKSHEET_WARNING), 0);
+    changes("ID;Nome;Nota;Máx\nParticipante 1;Ana;{1,00E+00>15,00};3,00E+01\n", ana, 1, 0);
+    refuses("Identifier,Full name,Grade,Maximum grade\nParticipant 1,Ana,,###\n",
+            "worksheet-column", "\"Maximum grade\" has no");
+    changes("Student,ID,Section,Week 1（7）\nPoints Possible,,,1.0E+01\nAna Silva,1,A,{>5.00}\n",
+            pupils, 1, 0);
+    refuses(CANVAS("Week 1（7）", "Week 2 (8)") "Ana Silva,1,A,,\n", "worksheet-column", "several");
+}
+
 static void canvas_groups_come_from_their_export(void **unused)
 {
     (void)unused;
@@ -410,6 +426,7 @@ int main(void)
         CASE(a_moodle_scale_is_refused),
         CASE(comments_follow_an_empty_column_of_dates),
         CASE(a_canvas_column_is_never_guessed),
+        CASE(a_spreadsheet_may_have_changed_numbers_and_brackets),
         CASE(canvas_groups_come_from_their_export),
         CASE(blackboard_and_brightspace_state_the_maximum_in_the_title),
         CASE(each_gradescope_submitter_gets_the_mark),
