@@ -52,7 +52,7 @@ export class Drop {
   constructor(name, title, hint, layout) {
     this.title = title;
     this.layout = layout;
-    this.file = Promise.resolve(); // of the File to send, if there is one
+    this.packed = Promise.resolve({}); // of the result of pack(), if a file is chosen
     this.onchange = () => {};
     this.chosen = make('p', { ariaLive: 'polite' });
     this.wrong = errorOf(name);
@@ -109,6 +109,18 @@ export class Drop {
         };
   }
 
+  /** A promise of the File to send, if there is one. After an edit, a browser has only a file's old content or none. */
+  get file() {
+    const check = ({ path, file }) =>
+      file
+        .slice(0, 1)
+        .arrayBuffer()
+        .catch(({ name }) => {
+          if (name === 'NotReadableError') throw new Error(`${path} has changed since you chose it. Choose it again.`);
+        });
+    return this.packed.then(({ file, files = [] }) => Promise.all(files.map(check)).then(() => file));
+  }
+
   async required() {
     const file = await this.file;
     if (!file) throw new Error(`${this.title}: no file is chosen.`);
@@ -116,7 +128,7 @@ export class Drop {
   }
 
   clear() {
-    this.file = Promise.resolve();
+    this.packed = Promise.resolve({});
     fill(this.chosen);
     fill(this.wrong);
     this.onchange();
@@ -124,10 +136,9 @@ export class Drop {
 
   /** `all`: [{ path, file }], or a promise of it. */
   take(all) {
-    const packed = this.pack(all);
-    const mine = (this.file = packed.then(([file]) => file));
+    const mine = (this.packed = this.pack(all));
     const tell = said =>
-      mine === this.file &&
+      mine === this.packed &&
       fill(
         this.chosen,
         said,
@@ -135,14 +146,14 @@ export class Drop {
         button('Remove', () => this.clear()),
       );
     mine.then(
-      async () => tell((await packed).slice(1)),
+      ({ description }) => tell(description),
       error => tell(make('span', { className: 'wrong' }, error.message)),
     );
     fill(this.chosen, 'Reading …');
     this.onchange();
   }
 
-  /** Resolves to the file to send, followed by its description. */
+  /** Resolves to the `file` to send, the chosen `files`, and their `description`. */
   async pack(all) {
     const [files, unwanted] = sift(await all);
     if (!files.length) throw new Error('This folder has no files to send.');
@@ -157,13 +168,13 @@ export class Drop {
           files.map(one => ({ ...one, path: this.layout(one.path, top, files) })),
           (top ?? path.replace(/\.[^.]*$/, '')) + '.zip',
         );
-    return [
-      file,
+    const description = [
       make('b', {}, isolated(top ? top + '/' : path)),
       top ? ` · ${plural(files.length, 'file')}` : files.length > 1 && ` and ${files.length - 1} more`,
       ` · ${size(file.size)}`,
       unwanted.length > 0 && ` · without ${unwanted.join(', ')}`,
     ];
+    return { file, files, description };
   }
 }
 

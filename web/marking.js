@@ -338,7 +338,8 @@ export async function marking(main, id) {
       const said = entry ? problem(entry) : !isStored(student, one, one.seen) && changed(student, one);
       // Keys that are meant for the next field must not answer. The notices have these buttons for the keyboard.
       redraw(one.wrong, said && [isolated(said), entry && answers(entry, { tabIndex: -1 })]);
-      fill(one.box.note, rowOf(student, one)?.at && author(rowOf(student, one)));
+      const isEdited = drafts.of(student).some(({ name }) => name === one.name);
+      fill(one.box.note, rowOf(student, one)?.at && (isEdited ? 'Not saved yet' : author(rowOf(student, one))));
     }
     drawProgress();
     drawNotices();

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import json
+import os
 import pathlib
 import random
 import secrets
@@ -10,7 +11,7 @@ from typing import Any
 
 import pytest
 import zips
-from browser import Browser, check_accessible, press
+from browser import Browser, check_accessible, choose, press, write
 from desk import FIXED, GOOD, HALF, WRONG
 from mesh import Mesh
 from node import Node, form, wait_for
@@ -96,6 +97,44 @@ def test_a_colleague_saves_the_open_fields(chromium: Browser, node: Node) -> Non
     assert list(course.stored().values()) == [5, "Messy.", 7.5]
     press(first, "OK")
     assert first.locator(".notices").inner_text() == ""
+    chromium.check_quiet()
+
+
+@pytest.mark.ci
+def test_unsaved_input_is_not_called_saved(chromium: Browser, node: Node) -> None:
+    course = Class(node, layout=20, essay=20)
+    course.put("points/Ana", {"points": {"layout": 1, "essay": 2}})
+    page = course.open(chromium)
+    page.locator(".tools select").select_option(index=0)
+    page.get_by_label("Comment on layout").fill("Messy.")
+    assert ["Saved" in box for box in page.locator(".criteria > div").all_inner_texts()] == [False, True]
+    press(page, "Discard my input")
+    assert page.locator(".criteria").inner_text().count("Saved") == 2
+    chromium.check_quiet()
+
+
+@pytest.mark.ci
+def test_files_that_were_edited_after_choosing(chromium: Browser, node: Node, tmp_path: pathlib.Path) -> None:
+    """The browser cannot read the new content, and the zip of a folder has the old one."""
+    course = Class(node, layout=20)
+    page = chromium.open(f"http://{node.address}/run/{course.id}")
+    write(tmp_path, {"points.csv": "project,layout\nAna,1\n", "tests/test_plot.py": WRONG})
+    for menu, command, area, chosen, edited, verb in [
+            ("Manage", "Mark again …", "Your tests", "tests", "tests/test_plot.py", "Mark the class"),
+            ("Marks and feedback", "Upload points …", "Table of points", "points.csv", "points.csv", "Upload")]:
+        page.reload()
+        page.get_by_text(menu, exact=True).click()
+        press(page, command)
+        os.utime(tmp_path / edited, (1e9, 1e9))
+        choose(page, area, tmp_path / chosen)
+        page.get_by_role("button", name="Remove").wait_for()
+        write(tmp_path, {edited: (tmp_path / edited).read_text().replace("Ana,1", "Ana,2") + "\n"})
+        press(page, verb)
+        page.get_by_text(f"{edited} has changed since you chose it. Choose it again.").wait_for()
+    choose(page, "Table of points", tmp_path / "points.csv")
+    press(page, "Upload")
+    page.get_by_role("dialog", name="Saved").wait_for()
+    assert course.stored() == {("Ana", "layout", "points"): 2}
     chromium.check_quiet()
 
 
