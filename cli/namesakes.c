@@ -8,6 +8,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #define ID_SHOWN 20
 
@@ -35,6 +36,19 @@ static void put_warning(const json_t *adjusted, struct buf *out)
                count, count == 1 ? "" : "s");
 }
 
+/* `items` has the newest first. Returns `chosen` if it has no later rerun. */
+static const json_t *find_latest_rerun(const json_t *items, const json_t *chosen)
+{
+    const char *origin = json_in_str(chosen, "origin", json_in_str(chosen, "id", "?"));
+    for (size_t i = 0; json_array_get(items, i) != chosen; i++) {
+        const json_t *item = json_array_get(items, i);
+        if (strcmp(json_in_str(item, "origin", ""), origin) == 0 &&
+            strcmp(json_in_str(item, "status", ""), "cancelled") != 0)
+            return item;
+    }
+    return chosen;
+}
+
 void namesakes_report(struct http_client *http, const json_t *document, bool is_chosen_by_name)
 {
     struct err ignored = ERR_INIT;
@@ -59,6 +73,12 @@ void namesakes_report(struct http_client *http, const json_t *document, bool is_
     if (is_chosen_by_name && json_array_size(items) > 1) {
         buf_puts(&text, "several have this name; using the latest, ");
         put_evaluation(chosen, &text);
+        buf_putc(&text, '\n');
+    }
+    const json_t *latest = find_latest_rerun(items, chosen);
+    if (latest != chosen) {
+        buf_puts(&text, "warning: this evaluation has been run again since, as ");
+        put_evaluation(latest, &text);
         buf_putc(&text, '\n');
     }
     if (adjusted != NULL && count_adjusted(chosen) == 0)

@@ -39,8 +39,8 @@ export async function openRun({ id, notes }) {
   location.href = address('run', id);
 }
 
-const tableCounts = ({ rows, changed }, verb) =>
-  rows !== undefined && `${plural(rows, 'row')} read, ${plural(changed, 'entry', 'entries')} ${verb}`;
+const tableCounts = ({ rows, applied }, verb) =>
+  rows !== undefined && `${plural(rows, 'row')} read, ${plural(applied.length, 'cell')} ${verb}`;
 
 const cellRow = ({ name, criterion, field, stored, sent }) =>
   make(
@@ -64,7 +64,7 @@ const differences = ({ applied = [], skipped = [] }) => [
 ];
 
 /** The changes and the notes of an edit or its dry run. `verb`: "changed" or "will change". */
-export function effects({ changes = [], notes, rows, changed, applied, skipped }, verb) {
+export function effects({ changes = [], notes, rows, applied, skipped }, verb) {
   const pending = changes.filter(change => change.pending).length;
   const known = changes.length - pending;
   return make(
@@ -74,7 +74,7 @@ export function effects({ changes = [], notes, rows, changed, applied, skipped }
       'b',
       {},
       joined([
-        tableCounts({ rows, changed }, verb),
+        tableCounts({ rows, applied }, verb),
         (known || !pending) && `${known ? plural(known, 'mark') : 'No mark'} ${verb}`,
         pending && `${plural(pending, 'mark')} may change when the tests have run`,
       ]),

@@ -251,9 +251,9 @@ static void put_cells(const json_t *list, const char *heading, const char *store
 
 static void put_import(const json_t *response, bool is_dry_run, struct buf *out)
 {
-    buf_printf(out, "filled rows: %lld; points or comments %s: %lld\n",
+    buf_printf(out, "filled rows: %lld; points or comments %s: %zu\n",
                (long long)json_in_int(response, "rows", 0), is_dry_run ? "to change" : "changed",
-               (long long)json_in_int(response, "changed", 0));
+               json_array_size(json_object_get(response, "applied")));
     put_cells(json_object_get(response, "applied"), "", "old", "new", out);
     put_cells(json_object_get(response, "skipped"),
               "these cells were not edited, so the newer values stay:\n", "stored", "in the table",

@@ -103,10 +103,9 @@ static const struct names_item *find_nearest(const struct names *self, const cha
     return &self->items[before];
 }
 
-/* The display name, unless a namesake has it too. */
-static const char *choose_label(const struct names *self, const struct names_item *item)
+const char *names_label(struct names *self, const struct names_item *item)
 {
-    const json_t *found = json_object_get(self->tables[NAMES_SHOWN], item->shown);
+    const json_t *found = json_object_get(get_table(self, NAMES_SHOWN), item->shown);
     return json_integer_value(found) == AMBIGUOUS ? item->name : item->shown;
 }
 
@@ -118,7 +117,7 @@ static void put_quoted(const char *name, struct buf *out)
 }
 
 /* Lists the items that contain `wanted`, else the nearest one, else all items if they are few. */
-static void put_suggestions(const struct names *self, const char *wanted, struct buf *out)
+static void put_suggestions(struct names *self, const char *wanted, struct buf *out)
 {
     owned_mem char *word = fold_to_word(wanted);
     const char *found[SUGGESTIONS_MAX];
@@ -132,11 +131,11 @@ static void put_suggestions(const struct names *self, const char *wanted, struct
         count = like < best ? 0 : count;
         best = like < best ? like : best;
         if (like == best && count++ < SUGGESTIONS_MAX)
-            found[count - 1] = choose_label(self, item);
+            found[count - 1] = names_label(self, item);
     }
     const struct names_item *nearest = best == LIKE_NOT ? find_nearest(self, word) : NULL;
     if (nearest) {
-        found[0] = choose_label(self, nearest);
+        found[0] = names_label(self, nearest);
         count = 1;
     }
     if (count == 0 || (best == LIKE_NOT && count > SUGGESTIONS_MAX))
@@ -151,8 +150,7 @@ static void put_suggestions(const struct names *self, const char *wanted, struct
     buf_putc(out, '?');
 }
 
-static int refuse_name(const struct names *self, const char *wanted, bool is_ambiguous,
-                       struct err *err)
+static int refuse_name(struct names *self, const char *wanted, bool is_ambiguous, struct err *err)
 {
     bool is_project = self->kind == NAMES_PROJECTS;
     owned_buf text = BUF_INIT;
@@ -184,16 +182,21 @@ int names_find(struct names *self, const char *wanted, size_t *at, struct err *e
     return 0;
 }
 
+void names_add_projects(struct names *self, const struct summary *summary)
+{
+    for (size_t p = 0; p < summary->project_count; p++) {
+        struct student student;
+        student_read(&summary->projects[p], &student);
+        names_add(self, summary->projects[p].name, student.name);
+    }
+}
+
 const struct summary_project *names_project(const struct summary *summary, const char *wanted,
                                             struct err *err)
 {
     owned_names names = {.kind = NAMES_PROJECTS};
     size_t at = 0;
-    for (size_t p = 0; p < summary->project_count; p++) {
-        struct student student;
-        student_read(&summary->projects[p], &student);
-        names_add(&names, summary->projects[p].name, student.name);
-    }
+    names_add_projects(&names, summary);
     return names_find(&names, wanted, &at, err) ? NULL : &summary->projects[at];
 }
 

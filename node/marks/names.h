@@ -32,6 +32,12 @@ void names_fini(struct names *self);
 /* Adds an item; not after a look-up. Borrows `name`, which must be unique, and copies `shown`. */
 void names_add(struct names *self, const char *name, const char *shown);
 
+/* Adds the projects of an evaluation, in their order. */
+void names_add_projects(struct names *self, const struct summary *summary);
+
+/* A look-up that returns the item's display name, or its name if a namesake has that too. */
+const char *names_label(struct names *self, const struct names_item *item);
+
 /* Sets `at` to the number of the item. Errors: ERR_NOT_FOUND, project-not-found or
  * module-not-found; the text suggests similar names. */
 int names_find(struct names *self, const char *wanted, size_t *at, struct err *err) ERR_CHECKED;

@@ -3,6 +3,7 @@
 #include "node/marks/review.h"
 
 #include "node/marks/mark.h"
+#include "node/marks/names.h"
 #include "node/marks/points.h"
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
@@ -170,13 +171,15 @@ bool review_owns_warning(const char *kind)
            strcmp(kind, WARNING_OTHER_ATTEMPT) == 0 || strcmp(kind, WARNING_ABOVE_MAXIMUM) == 0;
 }
 
-/* Adds a warning about a project, or about the whole class if `project` is NULL. */
-static void add_warning(struct summary *summary, const char *kind,
+/* Adds a warning about a project, or about the whole class if `project` is NULL. The first
+ * warning about a project fills `names`. */
+static void add_warning(struct summary *summary, struct names *names, const char *kind,
                         const struct summary_project *project, const struct buf *text)
 {
-    const char *name = !project                ? ""
-                       : project->student.name ? project->student.name
-                                               : project->name;
+    if (project && names->count == 0)
+        names_add_projects(names, summary);
+    const char *name =
+        project ? names_label(names, &names->items[project - summary->projects]) : "";
     summary->warnings =
         mem_resize(summary->warnings, summary->warning_count + 1, sizeof *summary->warnings);
     summary->warnings[summary->warning_count++] = (struct summary_warning){
@@ -185,8 +188,8 @@ static void add_warning(struct summary *summary, const char *kind,
         .why = mem_printf("%s%s%s", name, project ? ": " : "", buf_str(text))};
 }
 
-static void apply_adjustment(struct summary *summary, struct summary_project *project,
-                             const struct adjustment *adjustment)
+static void apply_adjustment(struct summary *summary, struct names *names,
+                             struct summary_project *project, const struct adjustment *adjustment)
 {
     owned_buf why = BUF_INIT;
     project->adjustment = adjustment;
@@ -198,10 +201,11 @@ static void apply_adjustment(struct summary *summary, struct summary_project *pr
         return;
     mark_put_change(project, project->marks.scale * 100, &why);
     buf_puts(&why, "; the adjusted mark still counts");
-    add_warning(summary, WARNING_OUTDATED, project, &why);
+    add_warning(summary, names, WARNING_OUTDATED, project, &why);
 }
 
-static void apply_points(struct review *self, const struct doc *review, struct summary *summary)
+static void apply_points(struct review *self, const struct doc *review, struct summary *summary,
+                         struct names *names)
 {
     owned_buf count = BUF_INIT;
     size_t incomplete = 0;
@@ -214,13 +218,13 @@ static void apply_points(struct review *self, const struct doc *review, struct s
         project->points = self->points[p] = points_find(review, self->criteria, project->name);
         incomplete += mark_is_incomplete(project);
         if (points_put_warning(project, POINTS_OTHER_ATTEMPT, &other))
-            add_warning(summary, WARNING_OTHER_ATTEMPT, project, &other);
+            add_warning(summary, names, WARNING_OTHER_ATTEMPT, project, &other);
         if (points_put_warning(project, POINTS_ABOVE_MAXIMUM, &above))
-            add_warning(summary, WARNING_ABOVE_MAXIMUM, project, &above);
+            add_warning(summary, names, WARNING_ABOVE_MAXIMUM, project, &above);
     }
     points_put_incomplete(incomplete, &count);
     if (incomplete > 0)
-        add_warning(summary, WARNING_INCOMPLETE, NULL, &count);
+        add_warning(summary, names, WARNING_INCOMPLETE, NULL, &count);
 }
 
 uint64_t review_handed_back(const struct doc *review, uint64_t eval, uint64_t known)
@@ -232,6 +236,7 @@ uint64_t review_handed_back(const struct doc *review, uint64_t eval, uint64_t kn
 
 void review_apply(struct review *out, const struct doc *review, struct summary *summary)
 {
+    owned_names names = {.kind = NAMES_PROJECTS};
     *out = (struct review){.count = review ? summary->project_count : 0};
     out->adjustments = mem_new_array(out->count + 1, sizeof *out->adjustments);
     summary->name = review_name(review, summary->name);
@@ -239,7 +244,7 @@ void review_apply(struct review *out, const struct doc *review, struct summary *
         struct summary_project *project = &summary->projects[p];
         project->elsewhere = review_handed_back(review, summary->id, project->elsewhere);
         if (review_find(review, project->name, summary->scale, &out->adjustments[p]))
-            apply_adjustment(summary, project, &out->adjustments[p]);
+            apply_adjustment(summary, &names, project, &out->adjustments[p]);
     }
     struct criteria criteria;
     if (!criteria_find(&criteria, review))
@@ -247,7 +252,7 @@ void review_apply(struct review *out, const struct doc *review, struct summary *
     out->criteria = mem_new(sizeof *out->criteria);
     *out->criteria = criteria;
     out->points = (struct points **)mem_new_array(out->count + 1, sizeof(struct points *));
-    apply_points(out, review, summary);
+    apply_points(out, review, summary, &names);
 }
 
 void review_fini(struct review *self)

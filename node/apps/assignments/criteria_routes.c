@@ -141,7 +141,8 @@ static int give_points(void *arg, size_t student, const json_t *body, struct err
 {
     struct points_request *self = arg;
     const struct names_item *item = &self->base.students.items[student];
-    struct points_student whose = {.project = item->name, .name = item->shown};
+    struct points_student whose = {.project = item->name,
+                                   .name = names_label(&self->base.students, item)};
     if (find_attempt(self->base.ledger, student, json_object_get(body, "attempt"),
                      &whose.attempt_ms, err))
         return err->code;

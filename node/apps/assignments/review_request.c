@@ -3,7 +3,6 @@
 #include "node/api/edit_request.h"
 #include "node/apps/assignments/classes.h"
 #include "node/apps/assignments/impact.h"
-#include "node/marks/student.h"
 #include "node/report/reviews.h"
 #include "proto/base/mem.h"
 
@@ -30,11 +29,8 @@ void review_request_init(struct review_request *out, const struct request *reque
     const struct assignment *assignment = out->ledger ? out->ledger->assignment : NULL;
     for (size_t i = 0; assignment && i < assignment->student_count; i++)
         names_add(&out->students, assignment->students[i].project, assignment->students[i].name);
-    for (size_t p = 0; summary && !assignment && p < summary->project_count; p++) {
-        struct student student;
-        student_read(&summary->projects[p], &student);
-        names_add(&out->students, summary->projects[p].name, student.name);
-    }
+    if (summary && !assignment)
+        names_add_projects(&out->students, summary);
 }
 
 void review_request_fini(struct review_request *self)

@@ -96,6 +96,9 @@ def test_a_class_shows_the_total_or_incomplete(client: Client) -> None:
 
     first = json.loads(client("show", "essay", "--json", code=1).splitlines()[0])["id"]
     changed = client("rerun", "essay", "--tests", "easy")
+    latest = json.loads(client("show", "essay", "--json").splitlines()[0])["id"]
+    assert f"has been run again since, as evaluation {latest}" in client("export", first)
+    assert "run again" not in client("export", "essay")
     assert "Ana: 14.50 -> 19.50\nRui: tests' mark 10.00 -> 20.00; the total is incomplete\n" in changed
     assert client("diff", first).startswith("the tests' marks, without points by hand:\nAna 10.00 -> 20.00")
     assert json.loads(client("diff", first, "--json"))["tests_only"]
@@ -134,7 +137,7 @@ def test_the_table_goes_out_and_comes_back(client: Client) -> None:
     assert "from 0 to 10" in client("adjust", "proof", "--from", "points.csv", code=USAGE)
     table.write_text("project;style;style comment\nAna;7,5;Très bien\nRui;;\n", "utf-16")
     assert client("adjust", "proof", "--from", "points.csv") == (
-        "filled rows: 1; points or comments changed: 1\nstudent column old new\n"
+        "filled rows: 1; points or comments changed: 2\nstudent column old new\n"
         "Ana style - 7.5\nAna style comment - Très bien\n")
     assert "style 7.5/10 Très bien\n" in client("show", "proof", "-p", "Ana")
 
@@ -148,6 +151,21 @@ def test_the_table_goes_out_and_comes_back(client: Client) -> None:
 
     start_class(client, "proof", "--force")
     assert "has the same name, and has criteria that this one lacks" in client("export", "proof")
+
+
+def test_namesakes_are_told_apart(client: Client) -> None:
+    for student in "Ana_1", "Ana_2", "O'Neil_3":
+        client.write(f"twins/{student}_assignsubmission_file/calc.py", HALF)
+    client("run", "twins", "--tests", "tests", code=1)
+    client("criteria", "twins", "tests=10", "style=10")
+    client("export", "twins", "--as", "points", "-o", "points.csv")
+    client.write("points.csv", (client.folder / "points.csv").read_text().replace(",5,,", ",5,8,"))
+    assert "\nAna_1 style - 8\nAna_2 style - 8\nO'Neil style - 8\n" in client(
+        "adjust", "twins", "--from", "points.csv", "--dry-run")
+    client("adjust", "twins", "Ana_2", "--points", "style=9")
+    assert "Ana_2: somebody has changed" in client("adjust", "twins", "--from", "points.csv", code=USAGE)
+    client("criteria", "twins", "tests=10", "style=5")
+    assert "warning: Ana_2: The points for style exceed" in client("export", "twins")
 
 
 def test_an_older_table_and_dry_runs_in_a_class(client: Client) -> None:

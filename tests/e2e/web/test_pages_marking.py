@@ -94,11 +94,11 @@ def test_a_class_from_criteria_to_the_table(chromium: Browser, node: Node, tmp_p
     assert page.locator("tbody .mark").all_inner_texts() == ["19.50", "incomplete", "incomplete"]
     page.get_by_text("Marks and feedback").click()
     assert "Name your variables." in download(page, "Table of points").decode()
-    write(tmp_path, {"points.csv": "project;report\nIvo;1,5\n"})
+    write(tmp_path, {"points.csv": "project;report;report comment\nIvo;1,5;Short.\n"})
     press(page, "Upload points …")
     choose(page, "Table of points", tmp_path / "points.csv")
     press(page, "Upload")
-    page.get_by_text("1 row read, 1 entry changed").wait_for()
+    page.get_by_text("1 row read, 2 cells changed").wait_for()
     page.get_by_role("dialog", name="Saved").get_by_role("row", name="Ivo report – 1.5").wait_for()
     press(page.get_by_role("dialog", name="Saved"), "Close")
     page.get_by_role("row", name="Ivo").get_by_text("8.50").wait_for()
