@@ -8,8 +8,8 @@ import sys
 # The known differences: kind, pattern and reason. A fact begins with "+" if only our process has it, and with "-" if
 # only pytest's does. docs/reference/running.md repeats the reasons.
 KNOWN: "list[tuple[str, str, str]]" = [
-    ("module", r"\+(_\w+|contextvars|ctypes(\._\w+)?|doctest|encodings\.\w+|fractions|getpass|pickle|pkgutil|queue"
-               r"|resource|termios|tomllib(\._\w+)?)",
+    ("module", r"\+(_\w+|array|contextvars|ctypes(\._\w+)?|doctest|encodings\.\w+|fractions|getpass|pickle|pkgutil"
+               r"|queue|resource|termios|tomllib(\._\w+)?)",
      "More modules of the standard library are loaded, but no public submodule that a test could forget to import."),
     ("module", r"-(runpy|sitecustomize)", "The process is forked from a server, not started by `python -m`."),
     ("setting", r".frozen objects: .*", "`gc.get_objects()` omits the server's objects, which makes a fork cheaper."),

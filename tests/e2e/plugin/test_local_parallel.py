@@ -6,6 +6,7 @@ import os
 import re
 import signal
 import subprocess
+import sys
 import time
 from pathlib import Path
 from typing import Callable
@@ -18,7 +19,9 @@ from plugin_runs import counts, write
 pytestmark = pytest.mark.ci
 
 OPTION = "--mesh-local-parallel"
-VERSIONS = {"oldest": ("pytest==7.0.1", "pytest-xdist==2.5.0", "pytest-cov==4.1.0", "pytest-randomly==3.15.0"),
+# The oldest pytest that this Python can run. The old xdist needs py, which pytest has not required since 7.2.
+OLDEST_PYTEST = ("pytest==7.0.1",) if sys.version_info < (3, 12) else ("pytest==7.3.2", "py")
+VERSIONS = {"oldest": (*OLDEST_PYTEST, "pytest-xdist==2.5.0", "pytest-cov==4.1.0", "pytest-randomly==3.15.0"),
             "newest": ("pytest", "pytest-xdist==3.9.0", "pytest-cov==7.1.0", "pytest-randomly==5.1.0")}
 # Each local test appends a line to a file outside of the project.
 TOOLS = """import os, time, pytest

@@ -6,6 +6,7 @@ import contextlib
 import os
 import struct
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -109,14 +110,15 @@ def test_generated_tests_and_their_data(node, caller, tmp_path, setting, here):
 
 
 @pytest.mark.parametrize(("variables", "seen"), [
-    ({"TZ": "EST5", "LC_ALL": "C.utf8", "DJANGO_SETTINGS_MODULE": "shop.ci"}, "(19, 'C.utf8', 'shop.ci', True, 0)"),
-    ({"TZ": "Only/Here", "LC_ALL": "xx_XX.UTF-8"}, "(3, 'C.UTF-8', None, True, 0)"),
+    ({"TZ": "EST5", "LC_ALL": "C.utf8", "DJANGO_SETTINGS_MODULE": "shop.ci"}, "(19, 'C.utf8', 'shop.ci', True, %d)"),
+    ({"TZ": "Only/Here", "LC_ALL": "xx_XX.UTF-8"}, "(3, 'C.UTF-8', None, True, %d)"),
     ({"TZ": "", "LC_ALL": "C"}, "(0, 'C', None, False, 1)")], ids=["known", "lacking", "ascii"])
 def test_time_zone_and_locale(node, caller, tmp_path, variables, seen):
     project = check_out(tmp_path / "project", {"test_place.py": PLACE})
     (tmp_path / "Only").mkdir()
     (tmp_path / "Only/Here").write_bytes(struct.pack(">4s32x2lL2x4s", b"TZif", 1, 4, 3 * 3600, b"OUR"))
     done = caller.run(project, "--mesh", node.address, "--mesh-mode=mirror", TZDIR=str(tmp_path), **variables)
+    seen = seen.replace("%d", "0" if sys.version_info < (3, 15) else "1")  # the default of the UTF-8 mode
     assert "ValueError: " + seen in done.stdout and "1 ran on 1 node" in done.stdout, done.stdout + done.stderr
     assert ("a node lacks the locale xx_XX.UTF-8" in done.stdout) == ("xx" in variables["LC_ALL"])
 

@@ -7,6 +7,7 @@ import http.server
 import json
 import os
 import subprocess
+import sys
 import threading
 from pathlib import Path
 from typing import Any, Callable, Iterator, NamedTuple
@@ -177,7 +178,8 @@ def test_messages_for_names_output_breakpoints_and_secret_options(node, caller, 
         "test_b.py": "def test_token(pytestconfig):\n    token = pytestconfig.option.api_token\n"
                      "    print('token', token, len(token))\n\ndef test_stop():\n    breakpoint()\n"})
     done = caller.run(tmp_path, f"--mesh={node.address}", "-s", PYTEST_ADDOPTS=f"--api-token={SECRET}")
-    for text in ("1 failed, 3 passed", r"drive letter: 'data/caf\xe9', data/a\b", "arrives with the report",
+    ending = "1 failed, 3 passed" if sys.version_info < (3, 14) else "Exit: Quitting debugger"  # as in plain pytest
+    for text in (ending, r"drive letter: 'data/caf\xe9', data/a\b", "arrives with the report",
                  f"token *** {len(SECRET)}", "to run the tests here, add --pdb"):
         assert text in done.stdout, done.stdout + done.stderr
     id = json.loads((tmp_path / ".pytest_cache/v/testmesh/sent").read_text())["evaluation"]

@@ -70,7 +70,9 @@ def test_asyncio():
     import asyncio
     asyncio.run(asyncio.sleep(0))
 """}))
-    assert code == 1 and "2 failed" in output and "1 passed" in output and "has no attribute 'mock'" in output, output
+    failed = 2 if sys.version_info < (3, 14) else 1  # pytest imports pdb, which then imports concurrent.futures
+    assert f"{failed} failed" in output and f"{3 - failed} passed" in output, output
+    assert code == 1 and "has no attribute 'mock'" in output, output
 
 
 @pytest.mark.parametrize("other, code", [("import unittest.mock", 0), ("", 1)])
