@@ -18,8 +18,12 @@ PYTEST_CONSTRAINT = "pytest>=6.2.5\n"
 EARLIEST = {"pytest": "2021-08-31", "py": "2021-11-05", "pluggy": "2019-11-22", "attrs": "2019-10-16",
             "iniconfig": "2020-10-17", "toml": "2018-10-05", "packaging": "2019-01-21", "pyparsing": "2019-04-08",
             "six": "2018-12-11"}
+UNDATED: Set[str] = set()
 if sys.version_info >= (3, 12):  # Before 7.3.2, pytest uses names of `ast` that warn here, and are gone in 3.14.
     EARLIEST.update(pytest="2023-06-11", six="2021-05-06")
+    # A coverage that is older than its Python miscounts lines, and an old pytest-cov cannot use a new coverage.
+    EARLIEST["pytest-cov"] = EARLIEST["pytest"]
+    UNDATED.add("coverage")
 BUILD_TOOLS = {"setuptools", "wheel", "pip", "setuptools-scm", "cython", "flit-core", "poetry-core", "hatchling"}
 
 # A pin with a marker may not apply, so its package keeps the date until that fails.
@@ -44,7 +48,7 @@ class Limits:
         self.date = date
         self.later: Dict[str, str] = {name: day for name, day in EARLIEST.items() if day > date}
         self.year = int(date[:4])  # Packages without a fitting release by `date` may be as new as the end of this year.
-        self.exempt: Set[str] = set(PIN.findall(lists))
+        self.exempt: Set[str] = UNDATED.union(PIN.findall(lists))
         self.hides_links = has_links  # uv takes the files of --find-links whatever their age.
 
     def options(self) -> List[str]:

@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 from typing import Any, Dict, Iterator, Optional
 
@@ -97,6 +98,7 @@ def upload(node: Node, files: Dict[str, str], tests: Optional[Dict[str, str]] = 
     return node.wait_done(node.submit(data, fields=fields))["projects"]["a"]
 
 
+@pytest.mark.skipif(sys.version_info >= (3, 14), reason="the Flask of 2020 does not run on this Python")
 def test_the_row_the_json_and_the_status_name_the_date(node: Node, server: gitserver.GitServer, api: StatusApi) -> None:
     id = post(node, "/evaluation", projects=[server.url("o/kiosk")], statuses=True, auth_token=server.token)
     row = node.wait_done(id)["projects"]["kiosk"]
