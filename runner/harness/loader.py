@@ -16,7 +16,9 @@ import _blake2  # noqa: E402
 import builtins  # noqa: E402
 import marshal  # noqa: E402
 import os  # noqa: E402
+from importlib._bootstrap import ModuleSpec  # noqa: E402
 from importlib._bootstrap_external import MAGIC_NUMBER, _compile_bytecode  # type: ignore[attr-defined]  # noqa: E402
+from importlib._bootstrap_external import SourceFileLoader  # noqa: E402
 from types import CodeType, ModuleType  # noqa: E402
 from typing import Any, Dict, Sequence  # noqa: E402
 
@@ -44,12 +46,20 @@ def read_code(name: str) -> CodeType:
     return compiled[name]
 
 
+def describe(name: str) -> Dict[str, Any]:
+    """Returns the attributes of a module of the harness. Without a loader in `__spec__`, Python 3.15 warns in each
+    traceback through the module."""
+    full_name, path = package.__name__ + "." + name, os.path.join(RUNTIME, name + ".py")
+    spec = ModuleSpec(full_name, SourceFileLoader(full_name, path))
+    return {"__name__": full_name, "__file__": path, "__spec__": spec, "__loader__": spec.loader}
+
+
 def find_module(name: str) -> Any:
     """Returns a module of the harness, and runs it the first time."""
     modules = vars(package)
     if name not in modules:
-        module = modules[name] = ModuleType(package.__name__ + "." + name)
-        vars(module).update(__file__=os.path.join(RUNTIME, name + ".py"), __builtins__=OUR_BUILTINS)
+        module = modules[name] = ModuleType(name)
+        vars(module).update(describe(name), __builtins__=OUR_BUILTINS)
         try:
             exec(read_code(name), vars(module))
         except BaseException:
@@ -75,7 +85,7 @@ OUR_BUILTINS = dict(vars(builtins), __import__=import_module)
 
 if __name__ == "__main__":
     vars(package)["loader"] = sys.modules["__main__"]
-    __name__ = package.__name__ + ".loader"  # observer.py recognises our frames by the name of their module
+    globals().update(describe("loader"))  # observer.py recognises our frames by the name of their module
     with open(os.path.join(RUNTIME, "codes"), "rb") as codes:
         if codes.read(len(MAGIC_NUMBER)) == MAGIC_NUMBER:
             built.update(marshal.load(codes))
