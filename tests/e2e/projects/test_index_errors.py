@@ -99,6 +99,9 @@ def check(installer: str, folder: pathlib.Path, wheels: pathlib.Path) -> None:
         env = {**INSTALLERS[installer], "PIP_INDEX_URL": main.url, "PIP_FIND_LINKS": str(wheels), "PIP_RETRIES": "0",
                "PIP_EXTRA_INDEX_URL": bucket.url + " " + extra.url.replace("://", "://me:secret77@"),
                "PIP_DEFAULT_TIMEOUT": "3" if FULL else "60"}  # only then an index is silent
+        if installer == "pip":  # A node with pip refuses further indexes.
+            del env["PIP_EXTRA_INDEX_URL"]
+            projects = {key: row for key, row in projects.items() if not key.startswith(("locked", "newer", "extra"))}
         with Node(folder, env=env) as node:
             assert f"installer  {installer}" in pathlib.Path(node.log).read_text()
             assert results(node, projects) == {name: result for name, (_, result) in projects.items()}, installer
