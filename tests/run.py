@@ -320,11 +320,12 @@ def ensure_venv(name, *lists):
                 return python
     shutil.rmtree(venv, ignore_errors=True)
     uv = os.environ.get("TESTMESH_UV") or shutil.which("uv")
+    real = os.path.realpath(sys.executable)  # Nodes and sandboxes know only this folder, and no link to it.
     if uv:
-        steps = [[uv, "venv", "--quiet", "--python", sys.executable, venv],
+        steps = [[uv, "venv", "--quiet", "--python", real, venv],
                  [uv, "pip", "install", "--quiet", "--compile-bytecode", "--python", python, *pins]]
     else:
-        steps = [[sys.executable, "-m", "venv", venv],
+        steps = [[real, "-m", "venv", venv],
                  [python, "-m", "pip", "install", "--quiet", *pins]]
     env = dict(os.environ)
     # uv reads none of pip's settings: an index or certificate of the machine counts for both.

@@ -45,7 +45,6 @@ def run(folder: pathlib.Path, *words: str, **variables: str) -> subprocess.Compl
 
 def said(done: subprocess.CompletedProcess[str]) -> str:
     text = ADDRESS.sub("", done.stdout + done.stderr)
-    text = text.replace(sys.base_prefix + "/", os.path.realpath(sys.base_prefix) + "/")  # a node resolves links
     return RULER.sub("", OURS.sub("", TIMES.sub("", text)))
 
 
