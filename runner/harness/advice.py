@@ -19,7 +19,8 @@ INSTALLS = "%s installs it"
 NO_GIT = "git failed in a test: the tests get the project's files, but no .git folder"
 SOURCE_MAX = 1 << 18  # bytes
 
-GIT_ERROR = r"(?i)not a git repository|InvalidGitRepositoryError|Command '[\[(]?'?(\S*/)?git[' ].* exit status 12[89]" \
+GIT_ERROR = r"(?i)not a git repository|InvalidGitRepositoryError" \
+            r"|Command '?[\[(]?'?(\S*/)?git[' ].* exit status 12[89]" \
             r"|args=[\[(]?'git[' ].*returncode=12[89]|No such file or directory: 'git'"
 MISSING = r"(?:No module named '|could not import ')([\w-]+)"
 MENTIONS_ABSENCE = r"(?i)import|install|requir|need|missing|availab|found|\bno\b|without"
