@@ -66,7 +66,8 @@ bool columns_read_mark(const char *text, uint32_t *hundredths)
         if (comma)
             *comma = '.';
         double value = strtod(number, &end);
-        text = *end ? text : (plain = mem_printf("%.5f", value));
+        plain = *end ? mem_strdup(text) : mem_printf("%.5f", value);
+        text = plain;
     }
     if (*text != '0' || text[strspn(text, "0.,")])
         return mark_read_out_of(text, hundredths);
