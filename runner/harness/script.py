@@ -64,8 +64,10 @@ def pose_as_main(path: str, arguments: List[str]) -> types.ModuleType:
     from importlib.machinery import SourceFileLoader
 
     main = types.ModuleType("__main__")
-    main.__dict__.update(__file__=path, __cached__=None, __builtins__=sys.modules["builtins"],
+    main.__dict__.update(__file__=path, __builtins__=sys.modules["builtins"],
                          __loader__=SourceFileLoader("__main__", path))
+    if sys.version_info < (3, 15):
+        main.__dict__["__cached__"] = None
     if sys.version_info < (3, 14):
         main.__dict__["__annotations__"] = {}
     sys.modules["__main__"] = main
