@@ -112,9 +112,9 @@ def run_test(test: Any, item: Any) -> None:
         raise Failure("%s\n\n%s" % ("".join(summary[:1]), text))
     if result.unexpectedSuccesses:
         raise Failure("unexpected success")
-    if result.skipped:
-        _, reason = result.skipped[0]
-        pytest.skip(reason)
+    for case, reason in result.skipped:
+        if case is test or not doctest_of(test):  # Python 3.15 reports each skipped example, too.
+            pytest.skip(reason)
     if result.expectedFailures:
         pytest.xfail("expected failure")
 

@@ -64,6 +64,11 @@ def load_tests(loader, tests, pattern):
     return unittest.TestSuite([loader.loadTestsFromTestCase(Kept), Square("test_it", 0), Square("test_it", 3),
                                doctest.DocFileSuite("mul.txt")])
 '''
+RUN_EACH = '''import unittest, test_all
+for test in unittest.defaultTestLoader.loadTestsFromModule(test_all):
+    test.run(result := unittest.TestResult())
+    print(result.wasSuccessful())
+'''
 SNOOP = '''import os
 seen = "".join(open(os.path.join(folder, name), errors="replace").read()
                for folder, _, names in os.walk(".") for name in names if name != "calc.py" and ".pyc" not in name)
@@ -93,11 +98,16 @@ def test_docstrings_give_what_doctest_gives(tmp_path: Path, student: str) -> Non
 @pytest.mark.parametrize("student", STUDENTS)
 def test_load_tests_gives_what_unittest_gives(tmp_path: Path, student: str) -> None:
     tests, project = {"test_all.py": LOADS, "mul.txt": MUL}, {"calc.py": STUDENTS[student]}
-    said = python(formats.write(tmp_path / "own", {**tests, **project}), "-m", "unittest", "-v", "test_all")
-    wanted = [word == "ok" for word in re.findall(r"(?m) \.\.\. (\w+)$", said)]
+    said = python(formats.write(tmp_path / "own", {**tests, **project}), "-c", RUN_EACH)
+    wanted = [word == "True" for word in said.split()]
     got = passes(formats.survey(tmp_path, tests).run(project))
     names = "Kept::test_add", "Square::test_it[0]", "Square::test_it[1]", "mul.txt"
     assert got == dict(zip(names, wanted, strict=True))
+
+
+def test_a_skipped_example_does_not_skip_its_doctest(tmp_path: Path) -> None:
+    tests = {"test_all.py": LOADS, "mul.txt": MUL + ">>> input()  # doctest: +SKIP\n"}
+    assert passes(formats.survey(tmp_path, tests).run({"calc.py": CALC}))["mul.txt"]
 
 
 @pytest.mark.parametrize("encoded", [MUL.encode(), MUL.replace("\n", "\r\n").encode("utf-8-sig"), MUL.encode("utf-16")])
