@@ -57,9 +57,15 @@ def offer_pytest(index: Index, version: str, renamed: str = "_importconftest") -
     index.add_wheel("pytest", version, [line for line in own.requires or () if "extra" not in line], files)
 
 
+def add_index(index: Index, is_pip: bool) -> dict[str, str]:
+    """A node with pip refuses a further index, so it gets the pages of the packages as links."""
+    links = " ".join(f"{index.url}{name}/" for name in ("pytest", "laterplugin"))
+    return {"PIP_FIND_LINKS": links} if is_pip else {"PIP_EXTRA_INDEX_URL": index.url}
+
+
 @pytest.mark.parametrize("options", [(), pytest.param(("--uv", "/none"), marks=pytest.mark.soak)], ids=["uv", "pip"])
 def test_a_later_pytest_costs_no_mark(tmp_path: Path, options: tuple[str, ...]) -> None:
-    with Index() as index, Node(tmp_path, *options, env={"PIP_EXTRA_INDEX_URL": index.url}) as node:
+    with Index() as index, Node(tmp_path, *options, env=add_index(index, is_pip=bool(options))) as node:
         offer_pytest(index, "9.99")
         offer_pytest(index, "99.0", "_load_conftest")
         index.add_wheel("laterplugin", requires=["pytest>=99,<100"])
