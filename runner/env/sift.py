@@ -185,7 +185,7 @@ def find_blamed(error: str, lines: List[Line]) -> List[Line]:
     flat = " ".join(error.split())
     reasons = re.findall(r"(?<!conclude that )you require (.*?)(?:, we can|, |\. |$)", flat) or \
         re.findall(r"ERROR: Could not find a version .* \(from (?!versions:)(.*?)\)", error) or \
-        re.findall(r"(?m)^ERROR: (.*)", error) or [flat]
+        re.findall(r"(?m)^(?:ERROR:| +The user requested \(constraint\)) (.*)", error) or [flat]
     names = set(names_in(" ".join(reasons)))
     return [line for line in lines if line.name in names]
 

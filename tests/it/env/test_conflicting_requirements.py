@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import runpy
 import subprocess
 import sys
 from typing import Callable, Dict, List, Set
@@ -233,3 +234,12 @@ def test_an_index_error_ends_the_search(sift: Run, tmp_path: pathlib.Path) -> No
 
 def test_an_installer_that_takes_nothing_is_no_answer(sift: Run) -> None:
     assert "Because" in str(sift("a", [[]])["failed"])
+
+
+def test_a_constraint_that_pip_names_only_among_the_causes_is_blamed() -> None:
+    sift = runpy.run_path(SIFT)
+    lines = [sift["Line"]("app", False), sift["Line"]("six==1.0", True), sift["Line"]("other==1", True)]
+    error = ("ERROR: Cannot install app because these package versions have conflicting dependencies.\n"
+             "The conflict is caused by:\n    app 2 depends on six>=1.5\n"
+             "    The user requested (constraint) six==1.0\n")
+    assert sift["find_blamed"](error, lines) == lines[:2]
