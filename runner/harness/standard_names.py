@@ -12,6 +12,7 @@ import os
 import sys
 from typing import Any, Collection, Sequence
 
+import pluggy
 import pytest
 
 from . import loader, source
@@ -107,6 +108,7 @@ class Finder:
         if not self.folders:
             return
         importlib.import_module("pdb")  # pytest imports it later, and it needs `cmd` and `code`
+        str(pluggy.__version__)  # pytest prints it later, and reading it may import `email`, which needs `string`
         for name in [name for name in sys.modules if name.partition(".")[0] in self.folders]:
             del sys.modules[name]
         sys.meta_path.insert(0, self)

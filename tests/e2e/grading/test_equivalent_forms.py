@@ -5,6 +5,7 @@ import json
 import os
 import random
 import subprocess
+import sys
 import uuid
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -33,6 +34,7 @@ RENAMING = """def pytest_itemcollected(item):
 PLUGINS = {"pytest-randomly": "", "pytest-reverse": "--reverse", "pytest-repeat": "--count 2",
            "pytest-random-order": "--random-order", "pytest-split": "--splits=2 --group=2"}
 PLATFORMS = ("canvas", "folders", "moodle", "moodle_flat", "blackboard", "brightspace")
+OLDEST = 6 if sys.version_info < (3, 14) else 7  # the oldest pytest that this Python can run
 
 
 class Work(NamedTuple):
@@ -111,9 +113,9 @@ def draw_forms(seed: int, chance: random.Random) -> list[Form]:
     if seed == 0:
         return [Form("canvas", False, True, "tests", 7, "", False), Form("moodle", True, False, "hw", 8, "", True),
                 Form("folders", True, False, "tests", 9, "pytest-randomly", False),
-                Form("blackboard", True, True, "tests", 6, "", True)]
+                Form("blackboard", True, True, "tests", OLDEST, "", True)]
     both = (False, True)
-    fields: list[Any] = [PLATFORMS, both, both, ("tests", "hw"), (6, 7, 8, 9), ("", *PLUGINS), both]
+    fields: list[Any] = [PLATFORMS, both, both, ("tests", "hw"), (OLDEST, 7, 8, 9), ("", *PLUGINS), both]
     count = len(PLATFORMS)
     return list(map(Form, *(chance.sample((values * count)[:count], count) for values in fields)))
 
