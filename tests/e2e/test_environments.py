@@ -3,11 +3,10 @@
 import glob
 import json
 import os
-import sys
 
 import pytest
 import zips
-from node import FULL, Node
+from node import FULL, OLDEST_PYTEST, Node
 
 pytestmark = pytest.mark.ci
 
@@ -70,10 +69,7 @@ def test_nothing_of_it_is_rewritten_here(monkeypatch):
 """
 
 
-OLDEST = "==6.2.5" if sys.version_info < (3, 14) else "==7.3.2"  # that this Python can run
-
-
-@pytest.mark.parametrize("version", ["", "==7.4.4", OLDEST] if FULL else [""])
+@pytest.mark.parametrize("version", ["", "==7.4.4", "==" + OLDEST_PYTEST] if FULL else [""])
 def test_plugins_are_rewritten_once_for_their_environment(own_node, version):
     files = {**zips.project("a", test_it=PLUGINS), "a/requirements.txt": f"pytest{version}\npytest-mock\n"}
     id = own_node.submit(zips.of_files(files))

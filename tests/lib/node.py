@@ -28,6 +28,7 @@ from ports import free_ports
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PROGRAM = os.environ.get("TESTMESH_PROGRAM", os.path.join(ROOT, "build", "release", "testmesh"))
 FULL = os.environ.get("TESTMESH_FULL") == "1"
+OLDEST_PYTEST = "6.2.5" if sys.version_info < (3, 14) else "7.3.2"  # that this Python can run
 SANITIZED = os.environ.get("TESTMESH_SANITIZED") == "1"  # PROGRAM is slower, and needs more memory
 SANITIZER_EXIT = 86  # after a report, also of leaks at the end
 START_S = 120

@@ -2,7 +2,7 @@
 
 import pytest
 import zips
-from node import Node
+from node import OLDEST_PYTEST, Node
 
 pytestmark = pytest.mark.ci
 
@@ -41,7 +41,7 @@ def test_marks(node: Node, tests: dict[str, str]) -> None:
 
 
 @pytest.mark.parametrize("version", ["", *(pytest.param(pin, marks=pytest.mark.soak)
-                                           for pin in ("==6.2.5", "==7.4.4", "==8.3.5"))])
+                                           for pin in ("==" + OLDEST_PYTEST, "==7.4.4", "==8.3.5"))])
 def test_a_hidden_file_of_examples_is_absent_from_visible_tests(node: Node, version: str) -> None:
     tests = {"test_add.py": f"import os\n{ADD}    assert not os.path.exists('examples.py')", "examples.py": repr(MUL),
              "pytest.ini": "[pytest]\naddopts = --doctest-modules", "testmesh.ini": "[hidden]\nexamples.py = name"}

@@ -5,7 +5,6 @@ import json
 import os
 import random
 import subprocess
-import sys
 import uuid
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -13,7 +12,7 @@ from typing import Any, NamedTuple
 import downloads
 import pytest
 import zips
-from node import PROGRAM, Node
+from node import OLDEST_PYTEST, PROGRAM, Node
 
 pytestmark = pytest.mark.ci
 
@@ -34,7 +33,7 @@ RENAMING = """def pytest_itemcollected(item):
 PLUGINS = {"pytest-randomly": "", "pytest-reverse": "--reverse", "pytest-repeat": "--count 2",
            "pytest-random-order": "--random-order", "pytest-split": "--splits=2 --group=2"}
 PLATFORMS = ("canvas", "folders", "moodle", "moodle_flat", "blackboard", "brightspace")
-OLDEST = 6 if sys.version_info < (3, 14) else 7  # the oldest pytest that this Python can run
+OLDEST = int(OLDEST_PYTEST[0])
 
 
 class Work(NamedTuple):

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 import zips
-from node import PROGRAM, Node
+from node import OLDEST_PYTEST, PROGRAM, Node
 
 pytestmark = pytest.mark.ci
 
@@ -30,7 +30,8 @@ LOADERS = {
     "imported": {"calc.py": HALF + "pytest_plugins = ['mine']"},
     "package": {"pyproject.toml": '[project]\nname = "calc"\nversion = "1"\n'
                                   '[project.entry-points.pytest11]\nm = "mine"'},
-    "metadata": {"m-1.dist-info/entry_points.txt": "[pytest11]\nm = mine", "m-1.dist-info/METADATA": "Name: m"},
+    "metadata": {"m-1.dist-info/entry_points.txt": "[pytest11]\nm = mine",
+                 "m-1.dist-info/METADATA": "Name: m\nVersion: 1"},
 }
 RESERVED = {".testmesh/run.json": json.dumps({"paths": ["other"], "env": {"PYTEST_ADDOPTS": "-p mine"}}),
             ".testmesh/site/a.pth": "import sys; sys.path.append('.'); import calc; calc.mul = lambda a, b: 6"}
@@ -126,7 +127,7 @@ def test_the_instructors_settings_win(node: Node) -> None:
 
 
 @pytest.mark.parametrize("version", ["", *(pytest.param(pin, marks=pytest.mark.soak)
-                                           for pin in ("==6.2.5", "==7.4.4", "==8.3.5"))])
+                                           for pin in ("==" + OLDEST_PYTEST, "==7.4.4", "==8.3.5"))])
 def test_an_installed_plugin_is_loaded_and_cannot_be_shadowed(node: Node, version: str) -> None:
     tests = {**TESTS, MODULE: TESTS[MODULE].replace("(five)", "(five, mocker)"),
              "requirements.txt": f"pytest{version}\npytest-mock"}
