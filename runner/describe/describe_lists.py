@@ -12,7 +12,7 @@ from describe_groups import find_extended, find_grouped, find_named, find_of_job
 from describe_local import LocalPackage, find_local_packages, has_module, resolve_folder
 from describe_origins import add_origins, yield_torch_index
 from describe_project import Project
-from describe_reader import LEAST_FOR_TESTS, PRE, check_rows, write_row
+from describe_reader import PRE, check_rows, least_for_tests, write_row
 from describe_recipe import add_constraints
 from describe_requirements import ORIGINS, PackageList, find_requirements, own_dependencies, place_rows, title_of
 from describe_rows import Row
@@ -77,9 +77,9 @@ def add_versions(project: Project, lists: Lists, testmesh: Settings, python: str
     add_constraints(project, testmesh, lists.longest_first())
 
 
-def in_plain_form(project: Project, lists: Lists, has_given_tests: bool) -> Lists:
+def in_plain_form(project: Project, lists: Lists, has_given_tests: bool, python: str) -> Lists:
     """Returns the lists as an installer may see them. A rejected row outside of the basic list costs only a note,
-    unless it names an index."""
+    unless it names an index. `python` is the chosen version, or ""."""
     kept = ("offer",) if has_given_tests else ("offer", "index")
     title = partial(title_of, project)
 
@@ -88,7 +88,7 @@ def in_plain_form(project: Project, lists: Lists, has_given_tests: bool) -> List
 
     def check(found: PackageList, notes: List[str]) -> PackageList:
         (rows, rejected), (constraints, more) = (
-            check_rows(list(map(yield_torch_index, each)), notes, LEAST_FOR_TESTS, title, locate,
+            check_rows(list(map(yield_torch_index, each)), notes, least_for_tests(python), title, locate,
                        bool(found.extends_given))
             for each in (found.rows, found.constraints))
         plain = replace(found, rows=rows, constraints=constraints, rejected=rejected + more)

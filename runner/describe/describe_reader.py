@@ -97,21 +97,28 @@ def is_too_old(wanted: SpecifierSet, least: str) -> bool:
     return not wanted.contains(least) and any(version <= Version(least) for version in versions)
 
 
+def least_for_tests(python: str) -> Dict[str, str]:
+    """Returns the minimum versions in the tests' environment. `python` is a version such as "3.14", or ""."""
+    is_new = bool(python) and Version(python) >= Version("3.14")  # It lacks names of `ast` that older pytests use.
+    return {**LEAST_FOR_TESTS, "pytest": "7.3.2"} if is_new else LEAST_FOR_TESTS
+
+
 def least_versions(rows: Sequence[Row], usual: Dict[str, str]) -> Dict[str, str]:
     """Returns the minimum versions for a list: `usual`, unless its pytest is too old. Then pytest's dependencies are
     raised with it."""
-    has_old_pytest = any(row.name == "pytest" and not reject(row, "") and is_too_old(row.versions, PYTEST_LEAST) and
+    has_old_pytest = any(row.name == "pytest" and not reject(row, "") and is_too_old(row.versions, usual["pytest"]) and
                          is_active(row) for row in rows)
-    return {**LEAST, **PYTEST_NEEDS} if has_old_pytest else usual
+    return {**usual, **PYTEST_NEEDS} if has_old_pytest else usual
 
 
 def raise_version(row: Row, least: str, place: str, notes: List[str]) -> Row:
     is_pytest = row.name == "pytest"
+    needed_by = "pytest" if not is_pytest else "testmesh" if least == PYTEST_LEAST else "this Python"
     if is_active(row):
         notes.append(ChangedRequirement("%s: %s%s is too old for %s; %s from %s on is used" % (
-            place, row.name, row.versions, "testmesh" if is_pytest else "pytest",
-            "the nearest version" if is_pytest else "a version", least)))
-    return replace(row, versions=SpecifierSet(">=" + least + ",<7" * is_pytest), hashes=())
+            place, row.name, row.versions, needed_by, "the nearest version" if is_pytest else "a version", least)))
+    bound = ",<%d" % (Version(least).major + 1) if is_pytest else ""
+    return replace(row, versions=SpecifierSet(">=" + least + bound), hashes=())
 
 
 def mask_credentials(text: str) -> str:
