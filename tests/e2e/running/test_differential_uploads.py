@@ -178,6 +178,10 @@ def test_an_upload_is_judged_as_promised(nodes: dict[int, Node], xdist: Caller, 
         assert "failed" not in found.values() and {test for test in expected if "::" in test} <= set(found)
         assert is_green or "failed" in expected.values() or not upload.is_strict
     if is_predictable and is_complete:
+        # pytest names the folder of a broken conftest.py. A module that runs alone has that error itself.
+        broken = tuple(folder + "/" for folder in re.findall(r"(?m)^ERROR ([\w/]+) - ", plain.stdout))
+        found = {test: outcome for test, outcome in found.items()
+                 if not (test.startswith(broken) and test.endswith(".py") and outcome == "failed")}
         assert found == expected
         assert (sent.returncode == 5) == (plain.returncode == 5)
         if not upload.is_one_process:
