@@ -33,6 +33,7 @@ MADE_BY = {
     "format-10": released.V0_8,
 }
 LEFT_OUT = ("envs", "cache", "runtime", "node.a.json", "node.b.json", "operator.token", "peers.txt")
+WITH_ITS_PYTHON = {"TESTMESH_PYTHON": None}  # The stored classes run on Python 3.11, which need not be the default.
 
 PROJECTS = {"good/test_a.py": "def test_a():\n    print('from a')\n",
             "bad/test_a.py": "import pytest\ndef test_fails(): assert 1 == 2\ndef test_skips(): pytest.skip('why')\n",

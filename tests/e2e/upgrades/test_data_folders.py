@@ -13,7 +13,7 @@ import calculators
 import pytest
 import zips
 from course import STAFF, Course, ask, token_options
-from data_folders import CLASSES, FOLDER, MADE_BY, assert_kept, evaluate, format_of, read, unpack
+from data_folders import CLASSES, FOLDER, MADE_BY, WITH_ITS_PYTHON, assert_kept, evaluate, format_of, read, unpack
 from node import PROGRAM, Node
 
 ARCHIVES = sorted(path.name.partition(".")[0] for path in FOLDER.glob("*.tar.xz"))
@@ -26,7 +26,7 @@ Responses = dict[str, Any]
 
 @contextlib.contextmanager
 def start(folder: Path, is_warm: bool = False) -> Iterator[Node]:
-    with Node(folder, *token_options(folder), "--allow-single", is_warm=is_warm) as node:
+    with Node(folder, *token_options(folder), "--allow-single", is_warm=is_warm, env=WITH_ITS_PYTHON) as node:
         yield node
     assert not list(folder.glob("data/quarantine/*"))
     subprocess.run([PROGRAM, "verify", node.data], check=True)

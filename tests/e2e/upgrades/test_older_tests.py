@@ -8,7 +8,7 @@ import calculators
 import pytest
 import zips
 from course import STAFF, Course, token_options
-from data_folders import TESTS, evaluate, read, unpack
+from data_folders import TESTS, WITH_ITS_PYTHON, evaluate, read, unpack
 from node import Node
 
 pytestmark = pytest.mark.ci
@@ -26,7 +26,7 @@ def stored(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Stored]:
     responses = unpack(request.param, tmp_path)
     graded = next(path for path, body in responses.items()
                   if isinstance(body, dict) and "Eva" in body.get("projects", ()))
-    with Node(tmp_path, *token_options(tmp_path), is_warm=True) as node:
+    with Node(tmp_path, *token_options(tmp_path), is_warm=True, env=WITH_ITS_PYTHON) as node:
         yield Stored(Course(node, STAFF, read(node, "/assignments")["items"][0]["id"]), graded)
 
 
