@@ -111,9 +111,10 @@ def check_stored(program: str, folder: Path) -> None:
         earlier = released.program(released.V0_3)
     except released.NoHistory as reason:
         pytest.skip(str(reason))
-    with Node(folder, program=earlier) as node:
+    python = ("--python", "/usr/bin/python3")  # 0.3.0 needs os.memfd_create(), which some builds of Python lack
+    with Node(folder, *python, program=earlier) as node:
         ids = submit_all(node)
-    with Node(folder, program=program) as node:
+    with Node(folder, *python, program=program) as node:
         check_decisions(node, program, ids)
 
 
