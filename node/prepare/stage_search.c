@@ -129,7 +129,9 @@ static enum stage_result start(struct prepare_work *work)
     spec.limits.cpu_ms = BUILD_CPU_MS;
     spec.limits.wall_ms = BUILD_WALL_MS;
     spec.args[spec.arg_count++] = search_programs[work->order.item];
-    for (const char *const *argument = source.language->compiler; *argument; argument++)
+    owned_mem char *compiler = language_compiler(source.language); /* PATH may have another one */
+    spec.args[spec.arg_count++] = compiler;
+    for (const char *const *argument = source.language->compiler + 1; *argument; argument++)
         spec.args[spec.arg_count++] = *argument;
     spec.args[spec.arg_count++] = file;
     for (const char *const *argument = source.language->libraries; argument && *argument;
