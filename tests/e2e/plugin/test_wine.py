@@ -6,7 +6,6 @@ import pty
 import shutil
 import signal
 import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -18,6 +17,7 @@ from plugin_runs import write
 pytestmark = [pytest.mark.soak, pytest.mark.skipif(not all(map(shutil.which, ("wine", "micromamba"))),
                                                    reason="needs wine and micromamba")]
 
+DEBIANS = "/usr/bin/python3"  # Both sides have this version, because conda-forge may lack the newest for Windows.
 PYTHON = r"C:\v\Scripts\python.exe"
 # Wine's services keep the output of the first command open, and its Python needs pipes.
 SET_UP = r"""
@@ -47,11 +47,18 @@ def on_mesh(node: Node) -> list[str]:
 
 
 @pytest.fixture(scope="module")
+def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+    with Node(tmp_path_factory.mktemp("node"), "--python", DEBIANS) as started:
+        yield started
+
+
+@pytest.fixture(scope="module")
 def windows(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Windows]:
     folder = tmp_path_factory.mktemp("wine")
     made = Windows(folder)
+    version = subprocess.check_output([DEBIANS, "-c", "import sys; print('%d.%d' % sys.version_info[:2])"], text=True)
     try:
-        subprocess.run(["bash", "-eo", "pipefail", "-c", SET_UP, "set-up", "%d.%d" % sys.version_info[:2], PYTHON],
+        subprocess.run(["bash", "-eo", "pipefail", "-c", SET_UP, "set-up", version.strip(), PYTHON],
                        cwd=folder, env=made.env, check=True, timeout=900)
         yield made
     finally:
