@@ -1,3 +1,4 @@
+import contextlib
 import os
 import socket
 import sys
@@ -16,6 +17,10 @@ def test_sees_nothing():
     for folder in filter(os.path.isdir, ("/root", "/home")):
         for name in os.listdir(folder):
             assert sys.base_prefix.startswith(os.path.join(folder, name) + "/")
-    assert sorted(int(name) for name in os.listdir("/proc") if name.isdigit())[-1] < 50
+    # The machine's first process is not the harness, and belongs to another user.
+    assert "/opt/harness/" in open("/proc/1/cmdline").read()
+    for name in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # it has ended
+            assert "\nUid:\t1000\t" in open("/proc/%s/status" % name).read(), name
     assert len([name for _, name in socket.if_nameindex() if name != "lo"]) == 0
     assert os.getuid() == 1000
