@@ -99,7 +99,8 @@ def test_ctrl_c_does_not_wait_for_the_next_event(windows: Windows, tmp_path: Pat
     folder = write(tmp_path / "p", {"pytest.ini": "", "test_it.py": "import time\ndef test_red(): assert False\n"
                                                                    "def test_slow(): time.sleep(200)\n"})
     keyboard, terminal = pty.openpty()
-    with Node(tmp_path) as node, open(keyboard, "wb", buffering=0) as keys, open(terminal) as stdin, subprocess.Popen(
+    with Node(tmp_path, "--python", DEBIANS) as node, open(keyboard, "wb", buffering=0) as keys, \
+            open(terminal) as stdin, subprocess.Popen(
             ["setsid", "--ctty", "wine", PYTHON, "-m", "pytest", *on_mesh(node)], cwd=folder, env=windows.env,
             stdin=stdin, stdout=subprocess.PIPE, stderr=stdin) as process:
         assert process.stdout and any(b"FAILED" in line for line in process.stdout)
