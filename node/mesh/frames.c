@@ -21,7 +21,7 @@
 #define DEFERRED_MAX   256
 #define DEFERRED_BYTES (256u << 10) /* of one; the longest list of work has half of that */
 
-/* A frame that waits until this node has read the document it is about, or has stored a result. */
+/* A frame that waits until this node has read the document it is about. */
 struct deferred {
     uint64_t token;
     uint64_t peer;
@@ -32,11 +32,11 @@ struct deferred {
 
 /* ---- what waits for its document ------------------------------------------------------------- */
 
-/* Keeps a frame for frames_resume(). Returns false if it is dropped instead. */
-static bool hold(struct mesh *self, uint64_t token, uint64_t peer, const void *bytes, size_t len)
+static void defer(struct mesh *self, uint64_t peer, uint64_t eval, const void *bytes, size_t len)
 {
     if (self->deferred_count >= DEFERRED_MAX || len > DEFERRED_BYTES)
-        return false;
+        return;
+    uint64_t token = MESH_OWN_TOKEN | ++self->last_token;
     struct deferred *deferred = mem_new(sizeof *deferred);
     deferred->token = token;
     deferred->peer = peer;
@@ -45,28 +45,9 @@ static bool hold(struct mesh *self, uint64_t token, uint64_t peer, const void *b
     deferred->next = self->deferreds;
     self->deferreds = deferred;
     self->deferred_count++;
-    return true;
-}
-
-static void defer(struct mesh *self, uint64_t peer, uint64_t eval, const void *bytes, size_t len)
-{
-    uint64_t token = MESH_OWN_TOKEN | ++self->last_token;
-    if (!hold(self, token, peer, bytes, len))
-        return;
     /* A worker's document may name an old leader: only the sender knows what it has assigned. */
     uint64_t from = mesh_is_worker(self, self->self) ? peer : 0;
     step_own(self, (struct own_event){.kind = OWN_ASK, .id = eval, .peer = from, .token = token});
-}
-
-/* A leader's own result is visible on a second node before it is news here (share.h). So FLUSH waits
- * for the last such append. */
-static bool defer_flush(struct mesh *self, uint64_t peer, const void *bytes, size_t len)
-{
-    uint64_t token = 0;
-    for (const struct pending_append *at = self->appends; at; at = at->next)
-        if (at->purpose == PENDING_SHARE && led_find(self, at->delta.id))
-            token = at->token;
-    return token && hold(self, token, peer, bytes, len);
 }
 
 static void fini_deferred(void *what)
@@ -80,17 +61,16 @@ static void take_frame(struct mesh *self, uint64_t peer, const void *bytes, size
 
 void frames_resume(struct mesh *self, uint64_t token)
 {
-    for (struct deferred **at = &self->deferreds; *at;) {
-        struct deferred *deferred = *at;
-        if (deferred->token != token) {
-            at = &deferred->next;
-            continue;
-        }
-        *at = deferred->next;
-        self->deferred_count--;
-        step_hold(self, deferred, fini_deferred);
-        take_frame(self, deferred->peer, deferred->bytes, deferred->len, true);
-    }
+    struct deferred **at = &self->deferreds;
+    while (*at && (*at)->token != token)
+        at = &(*at)->next;
+    struct deferred *deferred = *at;
+    if (!deferred)
+        return;
+    *at = deferred->next;
+    self->deferred_count--;
+    step_hold(self, deferred, fini_deferred);
+    take_frame(self, deferred->peer, deferred->bytes, deferred->len, true);
 }
 
 /* ---- frames ---------------------------------------------------------------------------------- */
@@ -289,8 +269,6 @@ static void take_frame(struct mesh *self, uint64_t peer, const void *bytes, size
         self->counters.bad_frames++;
         return;
     }
-    if (msg->kind == WIRE_FLUSH && !is_deferred && defer_flush(self, peer, bytes, len))
-        return;
     uint64_t eval = take_message(self, peer, msg, !is_deferred);
     if (eval && !is_deferred)
         defer(self, peer, eval, bytes, len);

@@ -12,8 +12,7 @@ void frames_receive(struct mesh *self, uint64_t peer, const void *bytes, size_t 
 /* Routes a message that this node has sent to itself. */
 void frames_receive_local(struct mesh *self, const struct wire_msg *msg);
 
-/* Call when the read or the append with this token has ended. Handles the frames that waited for
- * it. */
+/* Call when the read with this token has ended. Handles the frame that waited for it. */
 void frames_resume(struct mesh *self, uint64_t token);
 void frames_free(struct mesh *self);
 

@@ -269,7 +269,6 @@ static void take(struct mesh *self, const struct mesh_event *event)
         break;
     case MESH_APPENDED:
         changes_appended(self, event);
-        frames_resume(self, event->token);
         break;
     case MESH_FETCHED:
         changes_fetched(self, event);

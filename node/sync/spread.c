@@ -73,8 +73,15 @@ static struct news *keep_delta(struct sync *self, const struct delta *delta)
     return news;
 }
 
-/* A plan is visible on the node that made it before its leader has it. A read that begins in
- * between can only get it from here. */
+/* Whether the change is visible here before its leader has it: a plan of this node, or the second
+ * copy of a leader's result (share.h). A read that begins in between can only get it from here. */
+static bool precedes_leader(const struct sync *self, const struct delta *delta)
+{
+    return spread_is_work(delta) &&
+           (delta->plan_count > 0 ||
+            (delta->res_count > 0 && delta->res[0].node != self->config.self));
+}
+
 static void keep_for_flush(struct sync *self, const struct delta *delta)
 {
     struct news *news = keep_delta(self, delta);
@@ -115,7 +122,7 @@ void spread_learned(struct sync *self, const struct delta *delta)
         rounds_expect_news(self);
     if (is_sender(self, doc, &whole))
         queue_delta(self, &whole);
-    else if (delta->plan_count > 0 && spread_is_work(delta))
+    else if (precedes_leader(self, delta))
         keep_for_flush(self, delta);
 }
 
