@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pty
+import re
 import shutil
 import signal
 import subprocess
@@ -113,7 +114,9 @@ def test_ctrl_c_does_not_wait_for_the_next_event(windows: Windows, tmp_path: Pat
             node.process.send_signal(signal.SIGCONT)
             process.kill()
         id = node.get_json("/evaluation")["evaluations"][0]
-        assert node.wait_done(id)["status"] == "cancelled"
+        assert f"has not confirmed that evaluation {id} is cancelled" in output.decode()
+        # The node obeys only if it was frozen for less than 5 s, and Wine may need longer to exit.
+        node.wait_until(lambda: re.search(rb'_total\{method="DELETE".* [1-9]', node.get("/metrics").body), "a DELETE")
 
 
 @pytest.mark.parametrize("seed", range(6))
