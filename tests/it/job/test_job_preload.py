@@ -204,7 +204,7 @@ def test_modules_have_the_values_of_an_ordinary_import(heavy: jobrun.Runner) -> 
     text = module(ALL + """
 import pathlib, re
 for name, each in sorted(sys.modules.items()):
-    for key, value in vars(each).items():
+    for key, value in list(vars(each).items()):
         is_plain = isinstance(value, (str, int, pathlib.Path)) and len(str(value)) < 100 and not key.startswith("__")
         if is_plain and (isinstance(value, bool) or re.search("/tmp|/work|/nonexistent", str(value))):
             print(">", name, key, ascii(value))
