@@ -349,9 +349,11 @@ def has_src_layout(src):
 
 def pose_for(job, root, paths):
     """Returns pytest's arguments from tox or a job and from the request, then `paths` unless the request has paths."""
-    import shlex
+    hidden = []
+    if "TESTMESH_PYTEST_ADDOPTS" in os.environ:  # secret options: plugin/addopts.py
+        import shlex  # not otherwise, because a project may have its own
 
-    hidden = shlex.split(os.environ.pop("TESTMESH_PYTEST_ADDOPTS", ""))  # secret options: plugin/addopts.py
+        hidden = shlex.split(os.environ.pop("TESTMESH_PYTEST_ADDOPTS"))
     home, command = find_home(job, root), {} if "outside" in job else read_run(root).get("command", {})
     folder, first = home.get("folder", ""), [] if "directory" in command else command.get("options", [])
     if "outside" in job:

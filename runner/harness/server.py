@@ -13,13 +13,13 @@ and its payload, which runs the project's code:
 With --confine both go through runner/jail/confine.h. Without, for operators who asked for it, init
 copies the project into a folder, reaps and kills what the payload leaves behind, and removes it.
 """
-import array
 import gc
 import marshal
 import os
 import select
 import signal
 import socket
+import struct
 import sys
 
 from . import archives, loader, records, warm
@@ -104,7 +104,7 @@ class Server:
     def say(self, *fields, fds=()):
         ancillary = []
         if fds:
-            ancillary = [(socket.SOL_SOCKET, socket.SCM_RIGHTS, array.array("i", fds))]
+            ancillary = [(socket.SOL_SOCKET, socket.SCM_RIGHTS, struct.pack("%di" % len(fds), *fds))]
         self.control.sendmsg([records.pack(fields)], ancillary)
 
     def serve(self):
@@ -145,10 +145,10 @@ class Server:
     def take_job(self):
         data, ancillary, flags, _ = self.control.recvmsg(
             1 << 18, socket.CMSG_SPACE(4 * FDS_MAX), socket.MSG_CMSG_CLOEXEC)
-        fds = array.array("i")
+        fds = []
         for level, kind, payload in ancillary:
             if level == socket.SOL_SOCKET and kind == socket.SCM_RIGHTS:
-                fds.frombytes(payload[:len(payload) - len(payload) % 4])
+                fds += struct.unpack_from("%di" % (len(payload) // 4), payload)
         if not data:
             return False
         job = records.unpack(data)

@@ -223,7 +223,7 @@ def plain_pytest_passes(env, tree, tmp):
     copy = tmp / "copy"
     shutil.rmtree(copy, ignore_errors=True)
     shutil.copytree(tree, copy)
-    done = subprocess.run([str(env / "bin/python"), "-m", "pytest", "-q"], cwd=copy,
+    done = subprocess.run([str(env / "bin/python"), "-m", "pytest"], cwd=copy,
                           env={"PATH": "/usr/bin:/bin", "LANG": "C.UTF-8", "HOME": "/nonexistent"},
                           stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, timeout=60)
     return done.returncode == 0
@@ -296,12 +296,12 @@ def test_names_inside_a_package_start_nothing_anew(jail):
     """It costs a second: only what an import could find by its bare name is worth that."""
     jail.write("shop/__init__.py", "")
     jail.write("shop/queue.py", "")
-    result = jail.module("import sys\ndef test(): assert 'asyncio' in sys.modules")
+    result = jail.module("import sys\ndef test(): assert 'fractions' in sys.modules")
     assert result["outcome"] == "passed"
     jail.write("shop-tools/functools.py", "")  # too late on the path for pytest's own imports
-    assert jail.module("import sys\ndef test(): assert 'asyncio' in sys.modules")["outcome"] == "passed"
+    assert jail.module("import sys\ndef test(): assert 'fractions' in sys.modules")["outcome"] == "passed"
     jail.write("queue.py", "")
-    assert jail.module("import sys\ndef test(): assert 'asyncio' not in sys.modules")["outcome"] == "passed"
+    assert jail.module("import sys\ndef test(): assert 'fractions' not in sys.modules")["outcome"] == "passed"
 
 
 def test_a_missing_file_that_lies_in_another_folder(jail):
