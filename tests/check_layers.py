@@ -131,18 +131,21 @@ def test_a_cycle_would_be_found():
     assert cycle_in({"a": {"b"}, "b": {"c"}, "c": {"b"}, "d": {"a"}, "e": set()}) == ["a", "b", "c", "d"]
 
 
+def find_ours(top, pattern):
+    """Looks only in the folders of our code. A walk through the tests' tools and environments takes minutes."""
+    return [path for folder in (*ROOMS, "tests")
+            for path in glob.glob(os.path.join(top, folder, "**", pattern), recursive=True)]
+
+
 def libraries():
     """The pure targets: those whose name ends with _core, and the decisions of loadbalance."""
-    found = glob.glob(os.path.join(BUILD, "**", "lib*_core.a"), recursive=True)
-    return sorted(found + glob.glob(os.path.join(BUILD, "**", "libloadbalance.a"), recursive=True))
+    return sorted(find_ours(BUILD, "lib*_core.a") + find_ours(BUILD, "libloadbalance.a"))
 
 
 def declared():
     """The pure targets that the build's files name."""
     names = set()
-    for path in glob.glob(os.path.join(ROOT, "**", "CMakeLists.txt"), recursive=True):
-        if os.path.relpath(path, ROOT).startswith("build"):
-            continue
+    for path in find_ours(ROOT, "CMakeLists.txt"):
         with open(path, encoding="utf-8") as file:
             names.update(re.findall(r"testmesh_room\(\s*(\w+_core|loadbalance)\b", file.read()))
     return names
@@ -185,7 +188,7 @@ def test_no_name_is_defined_in_two_rooms():
     if not os.path.isdir(BUILD):
         pytest.skip(f"{os.path.relpath(BUILD, ROOT)} is not built")
     owners = {}
-    for library, name, kind in symbols(glob.glob(os.path.join(BUILD, "**", "lib*.a"), recursive=True)):
+    for library, name, kind in symbols(find_ours(BUILD, "lib*.a")):
         if kind in "TDRB" and not name.startswith("__"):
             owners.setdefault(name, set()).add(library)
     twice = {name: sorted(libraries) for name, libraries in owners.items() if len(libraries) > 1}
