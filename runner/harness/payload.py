@@ -351,7 +351,7 @@ def pose_for(job, root, paths):
     """Returns pytest's arguments from tox or a job and from the request, then `paths` unless the request has paths."""
     hidden = []
     if "TESTMESH_PYTEST_ADDOPTS" in os.environ:  # secret options: plugin/addopts.py
-        import shlex  # not otherwise, because a project may have its own
+        import shlex  # only here, because a project may have its own shlex.py
 
         hidden = shlex.split(os.environ.pop("TESTMESH_PYTEST_ADDOPTS"))
     home, command = find_home(job, root), {} if "outside" in job else read_run(root).get("command", {})

@@ -2,10 +2,10 @@
 
 No result is sent: the node sees the script's output, its exit status and the files left in its folder.
 """
-import array
 import io
 import os
 import socket
+import struct
 import sys
 import types
 from typing import Any, Dict, List, Optional, Sequence
@@ -26,7 +26,7 @@ def place(job: Dict[str, Any], record: int, fds: Sequence[int]) -> None:
     folder = os.open(".", os.O_RDONLY | os.O_DIRECTORY)
     with socket.socket(fileno=record) as stream:
         begin = records.pack((0, records.BEGIN, records.VERSION))
-        stream.sendmsg([begin], [(socket.SOL_SOCKET, socket.SCM_RIGHTS, array.array("i", [folder]))])
+        stream.sendmsg([begin], [(socket.SOL_SOCKET, socket.SCM_RIGHTS, struct.pack("i", folder))])
         stream.detach()
     os.close(folder)
 
