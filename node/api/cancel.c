@@ -44,6 +44,13 @@ static int read_purge(const struct http_exchange *x, int64_t *is_purge, struct e
     return http_query_int(x, "purge", 0, 0, 1, is_purge, err);
 }
 
+bool cancel_keeps_data(const struct http_exchange *x)
+{
+    struct err err = ERR_INIT;
+    int64_t is_purge;
+    return read_purge(x, &is_purge, &err) == 0 && !is_purge;
+}
+
 void cancel_handle(struct http_exchange *x, void *arg)
 {
     struct request request = request_of(arg, x);

@@ -9,6 +9,8 @@
  * the document, which cancel_or_purge() then receives. */
 http_handler_fn cancel_handle;
 request_doc_fn cancel_or_purge;
+/* Says whether the request only cancels, and deletes nothing. */
+bool cancel_keeps_data(const struct http_exchange *x);
 
 /* handed_back.c */
 request_doc_fn handed_back_store;

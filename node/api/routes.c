@@ -12,8 +12,9 @@
 #include "node/submit/upload.h"
 #include "proto/base/mem.h"
 
-#define SEARCH(fn)     CALL(lookup_search), .with_doc = (fn)
-#define CANCEL         CALL(cancel_handle), .with_doc = cancel_or_purge
+#define SEARCH(fn) CALL(lookup_search), .with_doc = (fn)
+#define CANCEL                                                                                     \
+    CALL(cancel_handle), .with_doc = cancel_or_purge, .http.counts_late = cancel_keeps_data
 #define UPLOAD(fields) FILES(upload_handle, fields)
 
 // clang-format off

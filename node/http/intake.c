@@ -265,9 +265,9 @@ static bool is_outdated(const struct conn *conn)
     enum { UNREAD_MS = 5000 };
     struct tcp_info info;
     socklen_t len = sizeof info;
-    const char *method = conn->x->match.route->method;
-    if (strcmp(method, "GET") == 0 ||
-        (strcmp(method, "POST") == 0 && !http_header(conn->x, "Idempotency-Key")))
+    const struct http_route *route = conn->x->match.route;
+    if (strcmp(route->method, "GET") == 0 || (route->counts_late && route->counts_late(conn->x)) ||
+        (strcmp(route->method, "POST") == 0 && !http_header(conn->x, "Idempotency-Key")))
         return false;
     return getsockopt(bufferevent_getfd(conn->bev), IPPROTO_TCP, TCP_INFO, &info, &len) == 0 &&
            info.tcpi_state != TCP_ESTABLISHED && info.tcpi_last_data_recv >= UNREAD_MS;

@@ -109,6 +109,9 @@ struct http_route {
     http_refuse_fn *refuse; /* NULL: as it is */
     const void *data;       /* for http_route_data() */
     uint32_t gate_ms;       /* the longest wait at http_config.gate */
+    /* Says whether a request counts although its client gave up while the node was frozen, because
+     * it can undo no later edit. NULL: only a GET does, and a POST without a key. */
+    bool (*counts_late)(const struct http_exchange *x);
     /* The known query parameters, such as "limit, cursor". The response names any others in its
      * header Unknown-Parameters. NULL: no check. */
     char *parameters;

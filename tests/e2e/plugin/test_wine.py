@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import pty
-import re
 import shutil
 import signal
 import subprocess
@@ -114,9 +113,7 @@ def test_ctrl_c_does_not_wait_for_the_next_event(windows: Windows, tmp_path: Pat
             node.process.send_signal(signal.SIGCONT)
             process.kill()
         id = node.get_json("/evaluation")["evaluations"][0]
-        assert f"has not confirmed that evaluation {id} is cancelled" in output.decode()
-        # The node obeys only if it was frozen for less than 5 s, and Wine may need longer to exit.
-        node.wait_until(lambda: re.search(rb'_total\{method="DELETE".* [1-9]', node.get("/metrics").body), "a DELETE")
+        assert node.wait_done(id)["status"] == "cancelled"
 
 
 @pytest.mark.parametrize("seed", range(6))

@@ -2,11 +2,14 @@
 
 import contextlib
 import os
+import signal
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 import zips
+from gate import Gate
 from mesh import Mesh
 from node import Answer, Node
 
@@ -121,3 +124,21 @@ def test_deleted_on_a_node_that_only_ran_it(tmp_path: Path) -> None:
         assert bundles(late) > 0
         assert delete(first, id).status == 200
         first.wait_until(lambda: not any(map(bundles, mesh.nodes)), "its sources to be gone")
+
+
+def test_a_node_that_wakes_obeys_a_cancellation_but_no_deletion(tmp_path: Path) -> None:
+    """Both clients have given up. A deletion could erase marks that were edited since."""
+    with Node(tmp_path) as node:
+        kept = node.submit(a_class())
+        node.wait_done(kept)
+        running = node.submit(zips.of_files(zips.project("held", test_a=Gate().module)))
+        node.process.send_signal(signal.SIGSTOP)
+        try:
+            for path in (f"{kept}?purge=1", running):
+                with pytest.raises(TimeoutError):
+                    node.request("DELETE", "/evaluation/" + path, timeout=0.1)
+            time.sleep(5.5)  # a request is outdated after 5 s
+        finally:
+            node.process.send_signal(signal.SIGCONT)
+        assert node.wait_done(running, 30)["status"] == "cancelled"
+        assert node.evaluation(kept)["_run_info"]["nota"] == 20
