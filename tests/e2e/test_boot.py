@@ -140,6 +140,7 @@ def test_other_options_take_effect(boot):
     assert refused.value.code == 413
 
 
+@pytest.mark.soak
 @needs_nginx
 def test_a_node_is_added_and_the_rest_left_alone(tmp_path):
     boot = Boot(tmp_path)

@@ -39,6 +39,7 @@ def test_equal_as_repositories():
     assert done.returncode == 0, done.stdout[-6000:]
 
 
+@pytest.mark.soak
 @pytest.mark.skipif(not find_nginx(), reason="nginx is not installed")
 def test_equal_behind_the_front_though_its_first_node_dies(tmp_path):
     """Four nodes behind nginx; the one that nginx asks first is killed while the corpus runs."""

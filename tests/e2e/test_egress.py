@@ -113,6 +113,7 @@ def test_an_index_is_reached_and_what_lies_beside_is_not(node, index):
     assert "egress_refused" in node.tail(1 << 20)
 
 
+@pytest.mark.soak
 def test_what_was_tried_is_named(node, index):
     """Each of them is the project's fault, and says what was reached for, and why it was not."""
     cases = {"host": ("https://evil.example/x", "evil.example:443", "egress-host"),
@@ -185,6 +186,7 @@ def failed_by_cluster(node, requirement, reason):
     return project
 
 
+@pytest.mark.soak
 def test_the_operators_proxy_is_gone_through(index, tmp_path):
     """With its password, which no installer sees; NO_PROXY is kept to."""
     check_uv()

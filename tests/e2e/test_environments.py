@@ -23,6 +23,7 @@ def check_passed(node, body):
     assert row["outcome"] == "passed", (row, node.tail())
 
 
+@pytest.mark.soak
 def test_a_removed_environment_serves_nobody(tmp_path):
     """Its warm server would have a folder that is gone, while one of the same key is built anew."""
     node = Node(tmp_path)
@@ -78,6 +79,7 @@ def test_plugins_are_rewritten_once_for_their_environment(own_node, version):
     assert [test["outcome"] for test in tests] == ["passed"] * 2, tests
 
 
+@pytest.mark.soak
 def test_what_cannot_be_installed_costs_no_mark(tmp_path):
     """It is told, in the notes and by the test that misses it; who wants all or nothing says so."""
     missing = "testmesh-there-is-no-such-package"

@@ -321,6 +321,7 @@ def test_a_bit_that_flips_in_the_log(node):
     check_done(node, node.submit(SMALL))
 
 
+@pytest.mark.soak
 def test_the_cache_may_be_deleted(node):
     files = zips.project("cached", **{f"test_{n}": zips.sleeping(0.5, 2) for n in range(3)})
     first = node.submit(SMALL)

@@ -110,6 +110,7 @@ def check_done(nodes, id, commits):
     return document
 
 
+@pytest.mark.soak
 def test_the_accepting_node_is_killed(nodes, server):
     """Three evaluations at three moments: all repositories still come; some have come; all have come,
     and there is no plan yet."""

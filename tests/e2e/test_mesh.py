@@ -270,6 +270,7 @@ def test_p1_a_partition_heals(mesh, cuts, rng, cut):
 
 # ---- C: load ----
 
+@pytest.mark.soak
 @pytest.mark.alone
 def test_c1_a_busy_machine_has_no_false_deaths(mesh):
     wanted = {node.home for node in mesh.nodes}

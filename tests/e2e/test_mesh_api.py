@@ -297,6 +297,7 @@ def test_two_bodies_under_one_key_at_the_same_moment(mesh):
     assert len({answer.json()["id"] for answer in answers if answer.status == 202}) == 1
 
 
+@pytest.mark.soak
 def test_a_key_survives_the_node_that_took_it_first(tmp_path):
     """The first node is lost during the request. A repeated request finds or creates the evaluation. It must find it
     once the others know of the first leader's work. Before that, it may leave a second one (docs/promises.md)."""

@@ -86,6 +86,7 @@ def test_requires_python_chooses(tmp_path):
         assert not any("asks for Python" in notes[name] for name in ("old", "new", "any"))
 
 
+@pytest.mark.soak
 def test_the_python_that_a_project_names_is_a_wish(tmp_path):
     """Where its packages can be had for the node's first one only, that is used."""
     _, first, path = both()
@@ -126,6 +127,7 @@ def other_prefixes():
     return {minors[minor]: os.path.join(manager, minors[minor]) for minor in sorted(minors, reverse=True)}
 
 
+@pytest.mark.soak
 def test_a_node_finds_the_installed_pythons(tmp_path):
     """On PATH, of uv and of pyenv; not one that is broken, nor one that would show a private file to tests."""
     system = both()[0]

@@ -705,6 +705,7 @@ def test_inspect_says_what_is_done_before_the_tests(tmp_path: pathlib.Path) -> N
     assert "runs first    manage.py collectstatic\n" in said
 
 
+@pytest.mark.soak
 def test_inspect_says_what_is_understood_of_a_zip(tmp_path: pathlib.Path) -> None:
     path = tmp_path / "class.zip"
     with zipfile.ZipFile(path, "w") as archive:
@@ -730,6 +731,7 @@ def test_inspect_says_what_is_understood_of_a_zip(tmp_path: pathlib.Path) -> Non
     assert refused.returncode == 4 and "zip" in refused.stderr
 
 
+@pytest.mark.soak
 def test_inspect_previews_a_class(tmp_path: pathlib.Path) -> None:
     files = {**{f"class/s{n}/calc.py": "" for n in range(3)}, "class/s3/report.pdf": "",
              "tests/test.py": "def test(): pass\n", "tests/testmesh.ini": "", "empty/helper.py": ""}

@@ -60,6 +60,7 @@ class Watcher(threading.Thread):
             self.undone |= before - events.ended(self.document)
 
 
+@pytest.mark.soak
 def test_all_who_watch_see_each_end_once_though_the_leader_dies(tmp_path: pathlib.Path) -> None:
     with Mesh(tmp_path, 4, ("--slots", "2")) as mesh:
         leader, others = mesh[0], mesh.nodes[1:]

@@ -56,7 +56,7 @@ def test_any_node_tells_what_a_running_module_prints(tmp_path: pathlib.Path) -> 
             assert "".join(str(piece["text"]) for piece in said) == whole.decode()
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_a_reader_goes_on_when_the_node_dies(tmp_path: pathlib.Path) -> None:
     """The node that answers is killed; the other ones finish the module, or run it again."""
     with Mesh(tmp_path, 3, ("--slots", "1")) as mesh:

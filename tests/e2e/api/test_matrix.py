@@ -81,6 +81,7 @@ def test_the_end_of_a_run_says_each_failure_once(node: Node, tmp_path) -> None:
     assert "test_mul[1-2]: 2 projects" in shown
 
 
+@pytest.mark.soak
 def test_any_node_brings_the_lists(tmp_path) -> None:
     """Lists lie where the modules ran; a node that ran none has the same matrix."""
     with mesh.Mesh(tmp_path, 3) as nodes:

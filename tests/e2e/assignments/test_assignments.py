@@ -189,6 +189,7 @@ def test_links_survive_a_restart_are_stored_nowhere_and_can_be_revoked(course: C
     assert len(course.get("/attempts", "Rui Costa")["history"]) == 1
 
 
+@pytest.mark.soak
 def test_a_download_new_tests_and_the_end(school: Node) -> None:
     draws = "import random\ndef test_draw(): assert random.random() == 2\n"
     course = Course.create(school, STAFF, {"test_draw.py": draws}, "Ana Silva\nRui Costa\n", attempts=1, scale=100)
@@ -316,7 +317,7 @@ def test_a_repository_is_cloned_once(tmp_path: Path) -> None:
         assert course.get(f"/evaluation/{course.id}")["projects"]["Ana"]["source"].startswith(private[0][1])
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_a_clone_that_fails_or_comes_late_is_not_the_students_fault(tmp_path: Path) -> None:
     if gitserver.missing():
         pytest.skip(gitserver.missing())

@@ -53,7 +53,7 @@ def results(course: Course) -> tuple[float | None, list[str]]:
     return mark, [name for name in ("quiz", "exam") if name + "-answer" in str(tests)]
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_settings_last_until_an_explicit_section_decides(school: Node) -> None:
     course = Course.create(school, STAFF, {**TESTS, "testmesh.ini": INI}, "Ana\n")
     course.hand_in("Ana", CALC)

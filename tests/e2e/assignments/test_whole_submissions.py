@@ -42,6 +42,7 @@ def evaluate(node: Node, path: str, *fields: Any) -> Any:
     return response.json()
 
 
+@pytest.mark.soak
 def test_the_export_has_all_and_corrected_tests_get_what_they_name(school: Node, tmp_path: Path) -> None:
     course = Course.create(school, STAFF, {"test_sums.py": TEST}, "Ole\nTom\n")
     receipts = [course.ask("POST", "/attempts", [upload(files, "hand-in/")], student).json()

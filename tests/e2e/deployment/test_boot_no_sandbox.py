@@ -26,6 +26,7 @@ def boot(tmp_path: Path) -> Iterator[Boot]:
     made.close()
 
 
+@pytest.mark.soak
 @pytest.mark.harmless
 def test_the_demonstration(boot: Boot, tmp_path: Path) -> None:
     said = boot.must(TESTMESH_NODES="1")

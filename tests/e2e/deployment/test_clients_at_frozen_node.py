@@ -43,6 +43,7 @@ def count_evaluations(node: Node) -> int:
     return len(node.get_json("/evaluation")["evaluations"])
 
 
+@pytest.mark.soak
 @pytest.mark.skipif(find_nginx() is None, reason="nginx is not installed")
 def test_behind_nginx_and_in_a_list(tmp_path: Path) -> None:
     with Mesh(tmp_path, 3) as mesh, Front(tmp_path / "front", [node.home for node in mesh.nodes]) as front, \

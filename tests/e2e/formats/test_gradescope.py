@@ -19,6 +19,7 @@ def export(node: Node, document: dict, path: str) -> str:
     return response.body.decode()
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("route", ["tests", "run_autograder"])
 def test_both_routes_give_the_same_scores(node: Node, route: str) -> None:
     document = grade(node, {name + "/calc.py": text for name, text in CLASS.items()},

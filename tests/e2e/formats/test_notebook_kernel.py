@@ -28,6 +28,7 @@ def test_cells_behave_as_under_nbgrader(node: Node) -> None:
     assert ipynb.points_on(node, document["id"]) == {"ana": ipynb.KERNEL_POINTS}, messages(node, document["id"], "ana")
 
 
+@pytest.mark.soak
 def test_no_reply_is_lost_while_a_widget_gets_its_output(node: Node) -> None:
     """The pauses differ, so that some cell ends while nbclient sends its long output back to the kernel."""
     start = "import sys, time\n" + ipynb.KERNEL_CELLS["widget"][0].replace("'x'", "'x' * 10**6")
@@ -36,6 +37,7 @@ def test_no_reply_is_lost_while_a_widget_gets_its_output(node: Node) -> None:
     assert document["projects"]["ana"]["nota"] == 20, messages(node, document["id"], "ana")
 
 
+@pytest.mark.soak
 def test_seeds(node: Node) -> None:
     """Each test cell fails with its numbers. Neither a student's cell nor a hidden line shifts those of a later one."""
     draw = "raise ValueError(random.random(), random.Random().random(), hash('a'))"
@@ -52,6 +54,7 @@ def test_seeds(node: Node) -> None:
     assert float(second["x"]) != float(ana["x"])  # the second run does not reveal the inputs of hidden tests
 
 
+@pytest.mark.soak
 def test_time_limits_and_dead_kernels(node: Node) -> None:
     cells = [graded("first", "x = 1", 1), graded("call", "f()", 2), graded("last", "assert x == 1", 4)]
     bodies = {"loops": "while True: pass", "dies": "os.abort()", "stuck": "sum(range(10**15))",

@@ -174,6 +174,7 @@ def test_more_crashes_than_a_run_has_processes(node: Node) -> None:
     assert marks(document) == {"ana": 20} and len(list(node.tests(document["id"]))) == 104
 
 
+@pytest.mark.soak
 def test_a_node_dies_between_the_records_of_a_run(own_node: Node) -> None:
     """The second run is held, and the log is cut behind the first record, which has the tests 1 and 3."""
     def list_lines() -> list[bytes]:

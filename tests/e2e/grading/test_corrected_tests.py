@@ -76,6 +76,7 @@ def test_what_would_give_other_files_or_mixed_marks_is_refused(desk: Desk) -> No
     assert "cannot change `folder`" in desk.type("rerun ID --tests fixed")
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("file, check", [("sow.py", "import sow; assert sow.N"),
                                          ("sow.txt", "assert '1' in open('sow.txt').read()")])
 def test_a_starter_file_leaves_only_its_authors_without_a_mark(desk: Desk, file: str, check: str) -> None:

@@ -42,6 +42,7 @@ LISTS = {
 }
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("tests, folder", [("tests", ""), ("fixed", ""), ("fixed", "week2/")])
 def test_the_instructors_list_is_always_installed(desk: Desk, tests: str, folder: str) -> None:
     desk.write({f"{tests}/requirements.txt": "more-itertools\n",
@@ -99,6 +100,7 @@ def test_seeded(seeded): assert faker.Faker().random.random() == random.Random(4
 """
 
 
+@pytest.mark.soak
 def test_faker_draws_the_same_values_unless_the_tests_seed_it(desk: Desk) -> None:
     desk.write({"fixed/requirements.txt": "faker\n", "fixed/test_plot.py": FAKED,
                 "class/piet/plot.py": "import faker\nfaker.Faker.seed(1)\nfaker.Faker().name()\n"})

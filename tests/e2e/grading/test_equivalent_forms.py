@@ -124,6 +124,7 @@ def list_seeds() -> range:
     return range(int(first), int(last or first) + 1)
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("seed", list_seeds())
 def test_all_forms_of_a_class_get_the_same_marks(node: Node, tmp_path: Path, seed: int) -> None:
     chance = random.Random(seed)

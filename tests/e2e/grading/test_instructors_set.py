@@ -138,7 +138,7 @@ def list_versions(changed: dict[str, int]) -> str:
     return " ".join(f"{name}-{version}" for name, version in {**NEWEST, **changed}.items())
 
 
-@pytest.mark.parametrize("installer, options", [("uv", ""), ("uv", "--strict"),
+@pytest.mark.parametrize("installer, options", [("uv", ""), pytest.param("uv", "--strict", marks=pytest.mark.soak),
                                                 pytest.param("pip", "", marks=pytest.mark.soak)])
 def test_a_pin_counts_if_the_students_code_needs_it(tmp_path: Path, index: Index, installer: str, options: str) -> None:
     with start(tmp_path, index, installer) as node:
@@ -157,6 +157,7 @@ def test_a_pin_counts_if_the_students_code_needs_it(tmp_path: Path, index: Index
             publish(index, "nail", 4, [])
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("name", ["needed-by-added", "absent", "too-old"])
 def test_a_second_node_follows_the_plan_on_pins(tmp_path: Path, index: Index, name: str) -> None:
     pins, code, changed, _ = PINS[name]
@@ -181,6 +182,7 @@ def test_a_second_node_follows_the_plan_on_pins(tmp_path: Path, index: Index, na
         assert [test["stdout"].strip() for test in mesh[0].tests(id, detail=1)] == [list_versions(changed)] * 3
 
 
+@pytest.mark.soak
 def test_a_student_may_lack_the_included_list(tmp_path: Path, index: Index) -> None:
     with start(tmp_path, index, "uv") as node:
         desk = Desk(node, tmp_path)
@@ -192,6 +194,7 @@ def test_a_student_may_lack_the_included_list(tmp_path: Path, index: Index) -> N
         assert "-r base.txt is refused" in desk.type("run all --tests given") and desk.marks == [None, None]
 
 
+@pytest.mark.soak
 def test_no_student_adds_to_the_packages_of_gradescope(tmp_path: Path, index: Index) -> None:
     index.add_wheel("gradescope_utils")
     index.files["/simple/gradescope-utils/"] = index.files["/simple/gradescope_utils/"]
@@ -216,6 +219,7 @@ def test_no_student_adds_to_the_packages_of_gradescope(tmp_path: Path, index: In
         assert desk.document["projects"]["toml"]["nota"] == 20
 
 
+@pytest.mark.soak
 def test_a_students_replaced_list_cannot_fail_a_strict_class(tmp_path: Path, index: Index) -> None:
     students = {"prose": ("pip install loom\n", ""), "typo": ("yarn==latest\n", "import yarn"),
                 "windows": (FROZEN, "def never(): import win32api"), "standard": ("time\n", "KEY = 'time'")}
@@ -241,6 +245,7 @@ def test_a_students_package_keeps_the_versions_of_the_assignment(tmp_path: Path,
         assert course.wait_marked() == {"ana": 20, "rui": 20}
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("installer", INSTALLERS)
 def test_a_deleted_version_of_the_instructors_costs_no_student_a_package(tmp_path: Path, index: Index,
                                                                          installer: str) -> None:
@@ -254,6 +259,7 @@ def test_a_deleted_version_of_the_instructors_costs_no_student_a_package(tmp_pat
         assert course.wait_marked() == {"ana": 20, "rui": 20}
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("installer", INSTALLERS)
 def test_the_instructors_hashes_block_no_students_package(tmp_path: Path, index: Index, installer: str) -> None:
     wheels = [(path.split("/")[2].split("-"), data) for path, data in index.files.items() if path.endswith(".whl")]
@@ -267,6 +273,7 @@ def test_the_instructors_hashes_block_no_students_package(tmp_path: Path, index:
         assert seen(desk) == {"ana": SET, "rui": "loom-2 scarf-1 yarn-3"}
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("tests, folder", [("tests", ""), ("given", ""), ("given", "week2/")])
 def test_frozen_lists_share_one_environment(tmp_path: Path, index: Index, tests: str, folder: str) -> None:
     with start(tmp_path, index, "uv") as node:

@@ -23,6 +23,7 @@ def desk(node: Node, tmp_path: Path) -> Desk:
     return Desk(node, tmp_path)
 
 
+@pytest.mark.soak
 def test_files_that_are_gone_and_tests_that_show(desk: Desk) -> None:
     desk.write({"tests/test_plot.py": FIXED, "tests/test_more.py": FIXED, "tests/data/rims.txt": "",
                 "tests/testmesh.ini": "[hidden]\ntest_plot.py::test_b = count\n", "sven/plot.py": GOOD})
@@ -139,6 +140,7 @@ def write_steps(desk: Desk, folder: str, command: str, minutes: float) -> None:
                 '{"tests": [{"name": "%s", "run": "%s", "timeout": %g}]}' % (folder, command, minutes)})
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("setting, option", [("1s", ""), ("", "--test-timeout 1s")])
 def test_a_short_time_limit_outlasts_that_of_a_format(desk: Desk, setting: str, option: str) -> None:
     for folder, command in ("old", "true"), ("new", "true"), ("newer", "sleep 600"):
@@ -153,6 +155,7 @@ def test_a_short_time_limit_outlasts_that_of_a_format(desk: Desk, setting: str, 
     assert "within 1 s (test_timeout)" in desk.output(f"tests {desk.id} --failed")
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("setting, option", [("600s", ""), ("20s", ""), ("", "--test-timeout 600s")])
 def test_the_time_limit_outlasts_that_of_a_format(desk: Desk, setting: str, option: str) -> None:
     for folder in "old", "new":

@@ -44,6 +44,7 @@ def compare(document: dict, pupils: list[everyday.Pupil]) -> str:
     return "\n".join([*wrong, *(f"nobody's: {name}" for name in left)])
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_class_as_it_arrives(mesh: Mesh, seed: int) -> None:
     pupils = everyday.make(COUNT, seed, EVERY)

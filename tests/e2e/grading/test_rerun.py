@@ -224,6 +224,7 @@ def test_the_client(node: Node, tmp_path) -> None:
     assert code == 4 and "no test failed" not in text, text
 
 
+@pytest.mark.soak
 def test_on_a_node_without_the_files(tmp_path) -> None:
     """Any node takes it, and when it dies another one goes on, which knows what was kept."""
     slow = "import time, calc\n\n\ndef test_mul():\n    time.sleep(3)\n    assert calc.mul(2, 3) == 6\n"

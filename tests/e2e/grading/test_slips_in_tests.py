@@ -96,6 +96,7 @@ def test_a_list_beside_the_settings_comes_before_the_students(node: Node, tmp_pa
     assert desk.marks == [20, 20]
 
 
+@pytest.mark.soak
 def test_stored_tests_with_slips_keep_marking(tmp_path: Path) -> None:
     options = token_options(tmp_path)
     with Node(tmp_path / "node", *options, program=released.program()) as old:

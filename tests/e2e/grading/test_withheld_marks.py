@@ -28,6 +28,7 @@ class Calc(unittest.TestCase):
 """}
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("tests, words, trusted", [
     (LACKING, "yaml in test_calc.py, line 4", 0), (WITH_ANSWERS, "an empty project and all submissions", 20),
     (STARTER, "file shapes.py replaces", 10)], ids=["package", "answers", "starter"])
@@ -88,7 +89,7 @@ def test_the_import_may_fail_in_another_process(node: Node, tests: Files) -> Non
     assert words in grade(node, {**CLASS, **students}, tests=tests)["withheld"]
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_the_notebook_of_an_otter_course_may_lack_the_package(node: Node) -> None:
     notebook = ipynb.notebook(ipynb.code("import unheard_of\nx = 1"))
     question = "OK_FORMAT = True\ntest = %r" % ipynb.ok_test("q1", {"code": ">>> x\n1"})

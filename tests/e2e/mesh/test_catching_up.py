@@ -129,7 +129,7 @@ def test_a_hand_in_that_waits_keeps_its_time(pair: Mesh) -> None:
     assert datetime.fromisoformat(json.load(answer)["received_at"]).timestamp() < resumed
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_a_restart_without_peers(pair: Mesh) -> None:
     """A node with data serves with a warning. A node with an unfinished first copy does not."""
     whole, half = pair.start().nodes
@@ -178,7 +178,7 @@ def test_empty_nodes_that_miss_an_address_serve_with_a_warning(tmp_path: Path) -
         assert mesh.wait_same(id)["status"] == "done"
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 @pytest.mark.skipif(find_nginx() is None, reason="nginx is not installed")
 def test_a_node_is_replaced_behind_nginx(tmp_path: Path) -> None:
     with mesh_with_tokens(tmp_path, 4, "--slots", "1") as mesh, \

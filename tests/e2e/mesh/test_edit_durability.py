@@ -78,6 +78,7 @@ def test_edits_outlive_the_disk_that_took_them(pair: Mesh) -> None:
     assert course.wait_marked()["Rui"] == 7
 
 
+@pytest.mark.soak
 def test_a_save_in_a_large_class_sends_few_bytes(tmp_path: Path) -> None:
     names, criteria = [f"student{i:04}" for i in range(3000)], ["style", "report", "design", "docs", "talk"]
     with mesh_with_tokens(tmp_path, 3, "--slots", "1") as mesh:
@@ -171,6 +172,7 @@ def test_allow_single_acknowledges_one_copy(pair: Mesh) -> None:
         pair.wait_agree()
 
 
+@pytest.mark.soak
 def test_the_pages_show_refusals_and_notes(chromium: Browser, pair: Mesh) -> None:
     node = pair.start()[0]
     course, id = teach(node), upload(node).json()["id"]

@@ -99,12 +99,14 @@ def test_a_wheel_is_downloaded_once(mesh: Mesh, index: SlowIndex, tmp_path: path
     assert not list(tmp_path.rglob("*.env")), "a backup leaves out what can be installed again"
 
 
+@pytest.mark.soak
 def test_what_was_built_stays_on_its_machine(mesh: Mesh, index: SlowIndex) -> None:
     index.add("xparcelbuilt")
     spread(mesh, "xparcelbuilt")
     assert all(logged(node, "step=builds") for node in mesh.nodes)
 
 
+@pytest.mark.soak
 def test_an_environment_is_given_after_a_restart(mesh: Mesh, index: SlowIndex) -> None:
     index.add_wheel("xparcelkept")
     check_passes(mesh[0], submit(mesh[0], "xparcelkept"))
@@ -116,6 +118,7 @@ def test_an_environment_is_given_after_a_restart(mesh: Mesh, index: SlowIndex) -
     assert index.downloads("xparcelkept") == 1
 
 
+@pytest.mark.soak
 def test_a_parcel_that_cannot_be_unpacked_costs_a_download(mesh: Mesh, index: SlowIndex) -> None:
     index.add_wheel("xparcelodd")
     for node in mesh.nodes[1:]:  # a second node might help to prepare, and get the parcel before it is spoilt
@@ -127,6 +130,7 @@ def test_a_parcel_that_cannot_be_unpacked_costs_a_download(mesh: Mesh, index: Sl
     assert index.downloads("xparcelodd") > 1 and any(logged(node, "env_not_unpacked") for node in mesh.nodes)
 
 
+@pytest.mark.soak
 def test_a_damaged_environment_is_not_passed_on(mesh: Mesh, index: SlowIndex) -> None:
     def modules() -> list[pathlib.Path]:
         pattern = "envs/" + "?" * 64 + "/lib/*/site-packages/xparcelbad.py"
@@ -144,6 +148,7 @@ def test_a_damaged_environment_is_not_passed_on(mesh: Mesh, index: SlowIndex) ->
     assert all(path.read_text() for path in modules() if not path.is_relative_to(mesh[0].data))
 
 
+@pytest.mark.soak
 def test_the_node_that_installs_for_all_is_killed(mesh: Mesh, index: SlowIndex) -> None:
     index.add_wheel("xparcellost")
     index.is_open.clear()

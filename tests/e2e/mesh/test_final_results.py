@@ -93,6 +93,7 @@ class Committed:
             assert outcomes(node, self.id) == self.outcomes
 
 
+@pytest.mark.soak
 def test_a_minority_says_so_and_gives_way(tmp_path: Path) -> None:
     with Mesh(tmp_path, 3) as mesh:
         committed = Committed(mesh)
@@ -106,6 +107,7 @@ def test_a_minority_says_so_and_gives_way(tmp_path: Path) -> None:
         assert [path for path in exports if REPLACED.encode() in mesh[2].get(path).body] == []
 
 
+@pytest.mark.soak
 def test_after_a_rollback_the_first_result_stays_with_a_warning(tmp_path: Path) -> None:
     with Mesh(tmp_path, 3) as mesh:
         committed = Committed(mesh)
@@ -115,6 +117,7 @@ def test_after_a_rollback_the_first_result_stays_with_a_warning(tmp_path: Path) 
         committed.check_that_it_stays(["two-results"])
 
 
+@pytest.mark.soak
 def test_a_node_never_votes_on_a_result_that_it_has_lost(tmp_path: Path) -> None:
     with Mesh(tmp_path, 3) as mesh:
         mesh.wait_same(mesh[0].submit(coins()))  # An empty node would wait for the others.
@@ -177,6 +180,7 @@ def wait_confirmed(mesh: Mesh, course: Course, gate: Gate, *other_warnings: str)
     assert REPLACED not in str(course.get("/attempts", "Cy"))
 
 
+@pytest.mark.soak
 def test_an_assignment_names_the_provisional_marks_and_marks_them_again(tmp_path: Path) -> None:
     gate = Gate()
     with mesh_with_tokens(tmp_path, 2) as mesh:
@@ -236,6 +240,7 @@ def submit_in_both_halves(mesh: Mesh, upload: bytes) -> list[tuple[str, list[str
     return sides
 
 
+@pytest.mark.soak
 def test_a_key_in_both_halves_has_two_evaluations_and_then_one_answer(tmp_path: Path) -> None:
     upload = coins()
     with Mesh(tmp_path, 4) as mesh:

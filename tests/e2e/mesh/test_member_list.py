@@ -50,6 +50,7 @@ def follow_advice(node: Node) -> None:
     client(node, *command.split())
 
 
+@pytest.mark.soak
 def test_the_node_that_stops_last_remembers_its_mesh(tmp_path: Path) -> None:
     with mesh_with_tokens(tmp_path, 3) as mesh:
         mesh[0].forget(mesh.nodes)

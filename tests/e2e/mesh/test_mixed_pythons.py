@@ -69,6 +69,7 @@ def test_nodes_announce_their_tools(mixed: tuple[Mesh, str, str]) -> None:
     assert tools["node-2"]["architecture"] == os.uname().machine and "c" in tools["node-2"]["compilers"]
 
 
+@pytest.mark.soak
 def test_only_the_instructor_chooses_the_version_of_a_class(mixed: tuple[Mesh, str, str]) -> None:
     mesh, usual, rare = mixed
     students = {f"s{number}/calc.py": f"X = {number}\n" for number in range(5)}

@@ -68,6 +68,7 @@ def begin_upload(node: Node, module: str, query: str = "") -> tuple[Any, bytes]:
     return connection, body[-9:]
 
 
+@pytest.mark.soak
 def test_a_draining_node_serves_every_kind_of_request(mesh: Mesh) -> None:
     node = mesh[2]
     drain(node)
@@ -107,6 +108,7 @@ def test_the_run_of_a_room_ends_with_its_client_at_a_draining_node(mesh: Mesh) -
     assert ask(mesh[0], ticket, "GET", f"/stress/{id}?wait=20").json()["status"] == "cancelled"
 
 
+@pytest.mark.soak
 def test_restarts_of_busy_nodes_fail_no_request(mesh: Mesh, front: Front) -> None:
     fill_slots(mesh)
     stop = threading.Event()
@@ -154,6 +156,7 @@ def test_a_stopping_node_ends_waits_and_finishes_uploads(mesh: Mesh) -> None:
     assert node.process.wait(HANG_S) == 0 and read(mesh[0], f"/evaluation/{held}")["status"] == "running"
 
 
+@pytest.mark.soak
 def test_lists_have_what_was_accepted(mesh: Mesh, front: Front) -> None:
     course = Course.create(front, STAFF, TESTS, "\n".join(f"s{turn}" for turn in range(20)))
     fill_slots(mesh)
@@ -165,6 +168,7 @@ def test_lists_have_what_was_accepted(mesh: Mesh, front: Front) -> None:
         front.get("/ping")  # the next turn begins at another node
 
 
+@pytest.mark.soak
 def test_totals_never_fall(front: Front) -> None:
     upload(front, *["import time\ndef test_a(): time.sleep(0.1)\n"] * 80)
     totals: list[int] = []

@@ -118,6 +118,7 @@ def sources(node: Node) -> dict[Path, bytes]:
     return {path: path.read_bytes() for path in Path(node.data).glob("blobs/??/*.zst")}
 
 
+@pytest.mark.soak
 def test_the_copies_of_a_leaving_node_are_hashed(tmp_path: Path) -> None:
     with Mesh(tmp_path, 3, ["--slots", "1"]) as mesh:
         *leaving, last = mesh.nodes
@@ -159,6 +160,7 @@ def test_the_files_of_an_old_release_are_found_and_copied(tmp_path: Path) -> Non
             assert [read(node, path) for path in paths] == before
 
 
+@pytest.mark.soak
 def test_too_few_copies_are_shown(tmp_path: Path) -> None:
     with Mesh(tmp_path, 4, ["--slots", "1"], start=False) as mesh:
         first, second, third, spare = mesh.nodes

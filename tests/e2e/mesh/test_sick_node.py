@@ -59,6 +59,7 @@ def test_a_worker_with_a_cleaned_folder_costs_no_mark(tmp_path: Path) -> None:
         worker.wait_until(lambda: logged(worker, "rebuild_passed"), "the rebuild", HANG_S)
 
 
+@pytest.mark.soak
 def test_a_worker_without_its_folders_says_so_and_restarts(tmp_path: Path) -> None:
     with Mesh(tmp_path, 1, ["--slots", "1"]) as mesh:
         worker = new_worker(mesh, "--slots", "2").start()
@@ -90,6 +91,7 @@ def test_damage_soon_after_a_passed_check_is_found(tmp_path: Path) -> None:
         assert logged(node, "self_check_passed") == logged(node, "self_check_failed") == 1
 
 
+@pytest.mark.soak
 def test_a_sick_node_does_not_list_the_modules(tmp_path: Path) -> None:
     files = {**PASSING, "p/conftest.py": "collect_ignore = ['test_b.py']\n", "p/test_b.py": "assert False\n"}
     with Node(tmp_path, "--no-fork-server", is_warm=True) as node:
@@ -107,6 +109,7 @@ def test_a_cleaned_tree_is_unpacked_again(tmp_path: Path) -> None:
         assert logged(node, "tree_damaged") and not logged(node, "self_check_failed")
 
 
+@pytest.mark.soak
 def test_a_package_that_breaks_pytest_leaves_the_node_in_service(tmp_path: Path) -> None:
     with Index() as index, Node(tmp_path, env={"PIP_EXTRA_INDEX_URL": index.url}) as node:
         entry = {"tmbreaker-1.0.dist-info/entry_points.txt": "[pytest11]\ntmbreaker = tmbreaker\n"}
@@ -122,6 +125,7 @@ def test_ordinary_failures_need_no_check(tmp_path: Path) -> None:
         assert not logged(node, "self_check_")
 
 
+@pytest.mark.soak
 def test_without_a_sound_node_there_is_no_mark_until_a_rebuild_passes(tmp_path: Path) -> None:
     with Mesh(tmp_path, 1, ["--no-tests"]) as mesh:
         full, worker = mesh[0], new_worker(mesh).start()

@@ -27,6 +27,7 @@ def wait_for_load(node: Node, **load: int) -> Any:
     return stats
 
 
+@pytest.mark.soak
 def test_each_node_shows_the_work_and_a_dead_node(tmp_path: Path) -> None:
     gate = Gate()
     with Mesh(tmp_path, 4, ["--slots", "1"]) as mesh:

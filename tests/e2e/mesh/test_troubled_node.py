@@ -45,6 +45,7 @@ def wait_for_marks(mesh: Mesh, course: Course, marks: dict[str, Any]) -> None:
         mesh.wait(lambda: course.wait_marked() == marks, f"the marks {marks}", AGREE_S)
 
 
+@pytest.mark.soak
 @needs_preload
 def test_a_node_that_freezes_in_a_rush_cancels_no_receipt(tmp_path: Path) -> None:
     names, gate = [f"s{number}" for number in range(20)], Gate()
@@ -67,6 +68,7 @@ def test_a_node_that_freezes_in_a_rush_cancels_no_receipt(tmp_path: Path) -> Non
         assert {len(course.get("/attempts", name)["history"]) for name in names} == {1}
 
 
+@pytest.mark.soak
 def test_a_hand_in_that_both_halves_accept_is_one_attempt(tmp_path: Path) -> None:
     with mesh_with_tokens(tmp_path, 4) as mesh:
         course = Course.create(mesh.start()[0], STAFF, TESTS, "Ana", attempts=2)
@@ -114,6 +116,7 @@ def test_a_node_warns_while_it_may_have_missed_work(tmp_path: Path) -> None:
         mesh.wait(lambda: warnings() == {False}, "the end of the warnings", AGREE_S)
 
 
+@pytest.mark.soak
 def test_a_minority_without_the_index_costs_nobody_a_mark(tmp_path: Path) -> None:
     gate = Gate()
     with Mesh(tmp_path, 3, ["--slots", "1"], start=False) as mesh:
@@ -132,6 +135,7 @@ def test_a_minority_without_the_index_costs_nobody_a_mark(tmp_path: Path) -> Non
         assert document["projects"]["held"]["nota"] == 20 and "degraded" not in document
 
 
+@pytest.mark.soak
 def test_a_node_whose_peer_was_stopped_says_that_it_has_the_only_copy(tmp_path: Path) -> None:
     (tmp_path / "project").mkdir()
     (tmp_path / "project" / "test_a.py").write_text("def test_a(): pass\n")

@@ -29,6 +29,7 @@ def evaluation(node: Node, done: subprocess.CompletedProcess[str]) -> Any:
     return node.evaluation(found[1])
 
 
+@pytest.mark.soak
 def test_options_that_a_plugin_adds_are_kept(node: Node, caller: Caller, tmp_path: Path) -> None:
     write(tmp_path,
           {"pytest.ini": "[pytest]\naddopts = -p rules\n", "shop.py": "'>>> 1'\n", "test_a.py": "def test_a(): pass\n",
@@ -48,6 +49,7 @@ def test_the_options_of_xdist_divide_modules(caller: Caller, tmp_path: Path, wor
         assert ("parts" in evaluation(node, done)["module_results"]["project"]["test_a.py"]) == is_divided
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("mode, settings", [("mirror", ""), ("detect", ""), ("mirror", "patch = subprocess\n")])
 def test_coverage_run_measures_the_tests(node: Node, caller: Caller, tmp_path: Path, mode: str, settings: str) -> None:
     def coverage(*words: str) -> subprocess.CompletedProcess[str]:

@@ -295,6 +295,7 @@ def test_a_short_suite_is_judged_as_pytest_judges_it(node: Node, xdist_caller: C
         assert meshed.returncode == plain.returncode if has_reached_the_end(plain) else meshed.returncode != 0, told
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("seed", DIVIDED_SEEDS)
 def test_a_divided_suite_is_judged_as_xdist_judges_it(xdist_caller: Caller, tmp_path: pathlib.Path, seed: int) -> None:
     """Its tests depend on each other's imports, but not on their order."""

@@ -49,6 +49,7 @@ def caller(tmp_path_factory: pytest.TempPathFactory) -> Caller:
     return Caller(tmp_path_factory.mktemp("caller"), "pytest", "pytest-xdist", "pytest-cov")
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("mode", ["mirror", "detect"])
 def test_linked_modules_have_a_process_of_their_own(node: Node, caller: Caller, tmp_path: Path, mode: str) -> None:
     done = caller.run(write(tmp_path, SUITE), f"--mesh={node.address}", f"--mesh-mode={mode}", "-n4")
@@ -132,6 +133,7 @@ class TestIt:
 FREE = "import pytest\n@pytest.mark.parametrize('n', range(8))\ndef test_free(n): pass\n"
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("words", ["-n2", "--mesh-dist=load"])
 def test_groups_that_share_modules_have_a_process_each(caller: Caller, tmp_path: Path, words: str) -> None:
     """A new node has measured no module, so it cuts all tests that it may."""

@@ -158,6 +158,7 @@ def test_an_exit_in_a_worker_that_starts_after_the_mesh(make: Make, code: int | 
     assert "1 passed" in text and "Exit: enough" in text and not project.lines(), text
 
 
+@pytest.mark.soak
 def test_the_number_of_workers_is_that_of_xdist(make: Make) -> None:
     project = make({"test_a.py": MARKED + "@pytest.mark.parametrize('n', range(9))\ndef test_a(n): note(n)\n",
                     "pytest.ini": "[pytest]\nmesh_local_parallel = true\n",
@@ -167,6 +168,7 @@ def test_the_number_of_workers_is_that_of_xdist(make: Make) -> None:
         assert len(project.lines()) == 9 and set(project.workers().values()) == {f"gw{at}" for at in range(count)}
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("words, units", [
     ("", "a1 a2 a3 b1 b2"), ("--dist=loadfile", "a1,a2,a3 b1,b2"), ("--dist=loadscope", "a1,a2 a3 b1,b2"),
     ("--dist=loadgroup", "a1 a2 a3,b1 b2"), ("--dist=load --mesh-dist=loadfile", "a1,a2,a3 b1,b2"),
@@ -181,6 +183,7 @@ def test_dist_says_which_tests_share_a_worker(make: Make, words: str, units: str
     assert {",".join(name for name in found if found[name] == each) for each in found.values()} == set(units.split())
 
 
+@pytest.mark.soak
 def test_a_module_that_is_handed_back_stays_whole(make: Make) -> None:
     module = HEAD + """seen = []
 def test_1(): seen.append(1)
@@ -239,6 +242,7 @@ COVERED = {"shop.py": "".join(f"def {name}():\n    return 1\n" for name in ("mes
            "test_c.py": HEAD + "import shop\ndef test_c(): pass\n@local\ndef test_d(): shop.late()\n"}
 
 
+@pytest.mark.soak
 def test_coverage_has_one_total(make: Make, caller: Caller) -> None:
     project = make(COVERED)
     row = r"shop.py +8 +1 +88% +8\n"
@@ -251,6 +255,7 @@ def test_coverage_has_one_total(make: Make, caller: Caller) -> None:
     assert re.search(row, text) and [path.name for path in project.folder.glob(".coverage*")] == [".coverage"], text
 
 
+@pytest.mark.soak
 def test_a_crash_fails_one_test(make: Make) -> None:
     project = make({"test_a.py": MARKED + "def test_1(): pass\ndef test_2(): os._exit(1)\ndef test_3(): note(3)\n"})
     text = project.run("-n1", code=1)
@@ -261,6 +266,7 @@ def test_a_crash_fails_one_test(make: Make) -> None:
     assert re.search("(?s)the local worker gw0 has failed.*no worker", project.run("-n1", code=3))
 
 
+@pytest.mark.soak
 def test_the_hooks_of_xdist_follow_the_workers_and_may_repeat_a_crashed_test(make: Make) -> None:
     project = make({"conftest.py": HEAD + """
 def pytest_testnodeready(node): note("ready-" + node.workerinfo["id"])
@@ -281,6 +287,7 @@ def test_2(): note("second")
     assert "5 rerun" in project.run("-n1", code=1)
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("body, words, code, totals", [
     ("assert 0", ["-x"], 1, "1 failed"), ("pytest.exit('enough', 7)", [], 7, "enough")])
 def test_a_stop_here_ends_the_other_workers_and_the_mesh(make: Make, body: str, words: list[str], code: int,
@@ -299,6 +306,7 @@ def test_2(): note("b2")
     project.assert_no_process_left()
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("send, number, more", [
     (os.killpg, signal.SIGINT, ENDLESS), (os.killpg, signal.SIGINT, {}), (os.kill, signal.SIGTERM, {})],
     ids=["Ctrl-C beside the mesh", "Ctrl-C", "SIGTERM"])

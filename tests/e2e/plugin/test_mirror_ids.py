@@ -87,7 +87,7 @@ def test_awkward_ids_are_reported_once_with_their_own_results(node: Node, caller
     check_awkward_ids(node, caller, tmp_path)
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_parts_of_a_module_agree_on_awkward_ids(caller: Caller, tmp_path: Path) -> None:
     with Node(tmp_path / "node", "--slots", "3", is_warm=True) as node:
         done = check_awkward_ids(node, caller, tmp_path / "suite", "--mesh-dist=load")
@@ -188,7 +188,7 @@ def test_pytest_split_divides_the_whole_suite(node: Node, shuffler: Caller, tmp_
     assert "1 failed, 4 passed, 4 deselected in" in done.stdout and count_on_mesh(done) == 5
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 @pytest.mark.parametrize("words", ["--mesh-mode=mirror --random-order",
                                    "--mesh-mode=mirror --randomly-seed=1234 --random-order-seed=56",
                                    "--mesh-mode=detect --randomly-seed=last --random-order-seed=56"])

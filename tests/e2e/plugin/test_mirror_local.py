@@ -185,6 +185,7 @@ def test_the_marker_has_no_effect_without_mirror_mode(node: Node, caller: Caller
     assert " 2 failed, 1 passed in " in caller.run(folder, f"--mesh={node.address}", "--mesh-mode=detect").stdout
 
 
+@pytest.mark.soak
 def test_coverage_has_the_lines_of_a_local_run(node: Node, tmp_path: Path) -> None:
     caller = Caller(tmp_path / "venv")
     caller.install("pytest-cov")

@@ -140,6 +140,7 @@ def test_waiting_for_the_suites_own_server_is_no_sign(node: Node, caller: Caller
     assert "6 passed, 2 skipped, 3 errors" in done.stdout, done.stdout
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("files, words", [({"testmesh.ini": "[testmesh]\ndist = no\n"}, []), ({}, ["--mesh-dist=no"]),
                                           ({"pytest.ini": "[pytest]\nmesh_dist = no\n"}, [])])
 def test_a_module_that_leaves_the_one_process_is_an_error(node: Node, caller: Caller, tmp_path: Path,
@@ -270,6 +271,7 @@ def test_a_failure_names_an_import_that_was_cut_short(node: Node, caller: Caller
     assert re.findall(r"the import of (\S+) was cut short", done.stdout) == ["test_csv.py"], done.stdout
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("method", ["mirror.packages.Packages.__init__", "mirror.tests.Tests.describe",
                                     "evaluation.Evaluation.submit", "evaluation.Evaluation.follow",
                                     "evaluation.Evaluation.fetch", "remote.Remote.finish"])

@@ -95,6 +95,7 @@ def test_settings_need_no_mesh(caller, tmp_path):
     assert done.returncode == 4 and "invalid choice" in done.stderr
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("files, reason", [
     ({**SHELF, "unit/test_a.py": "import shelf\n" + FINE}, "shelf cannot be imported here, so plain pytest fails"),
     ({**SHELF, "conftest.py": "pytest_plugins = ['shelf']\n"}, "shelf cannot be imported here"),
@@ -133,6 +134,7 @@ POSES = {"Python 3.30": "import sys\n\nif 'testmesh.plugin.run' in sys.modules:\
          "a free-threaded Python": "import sysconfig\n\nsysconfig.get_config_vars()['Py_GIL_DISABLED'] = 1\n"}
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("python", POSES)
 def test_the_run_is_local_if_no_node_has_the_python(caller: Caller, node: Node, tmp_path: Path, python: str) -> None:
     red_here = f"def test_red():\n    assert not __file__.startswith({str(tmp_path)!r})\n"

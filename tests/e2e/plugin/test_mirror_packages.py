@@ -110,6 +110,7 @@ def test_bare_pytest_tests_the_installed_project(node: Node, caller: Caller, tmp
     expect(done, 1, "2 failed", "FileNotFoundError", "No module named 'beside'", "2 ran on 1 node, 0 here")
 
 
+@pytest.mark.soak
 def test_private_packages_and_pytest_are_sent_after_one_rejection(caller: Caller, tmp_path: Path) -> None:
     top = write(tmp_path / "shop", {"test_it.py": (
         "import unknown, words\ndef test_it(): assert words.WHOSE == 'public'\n")})

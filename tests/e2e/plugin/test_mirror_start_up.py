@@ -57,6 +57,7 @@ def ways_out(done: subprocess.CompletedProcess[str]) -> list[str]:
     return [block.replace("    ", "").strip() for block in re.findall(r"(?:^    .*\n)+", done.stderr, re.M)]
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("name", USES)
 def test_the_options_can_be_pasted(node: Node, caller: Caller, tmp_path: Path, name: str) -> None:
     folder, mesh = check_out(tmp_path, USES[name][0]), f"--mesh={node.address}"
@@ -67,6 +68,7 @@ def test_the_options_can_be_pasted(node: Node, caller: Caller, tmp_path: Path, n
         assert done.returncode == code and "1 ran on 1 node, 0 here" in done.stdout, done.stdout + done.stderr
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("file, head", [("pytest.ini", "[pytest]"), ("pyproject.toml", "[tool.pytest.ini_options]")])
 def test_the_settings_can_be_pasted(node: Node, caller: Caller, tmp_path: Path, file: str, head: str) -> None:
     folder = check_out(tmp_path, "FOUND = all([os.path.exists('my data[1].db'), os.getenv('URL')])")

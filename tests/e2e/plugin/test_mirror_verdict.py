@@ -98,6 +98,7 @@ def test_a_path_that_the_caller_lacks_too_is_no_sign(suite: Suite) -> None:
     assert "is missing" not in text and ", 0 here" in text and "0 nodes" not in text
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("dist", ["loadfile", "no"])
 def test_a_failure_with_a_sign_stops_nothing(suite: Suite, dist: str) -> None:
     suite.write(test_a=NO_TOOL, test_b="def test_slow(): time.sleep(1)\n")

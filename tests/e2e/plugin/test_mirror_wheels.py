@@ -96,6 +96,7 @@ def test_equal_sets_share_an_environment_that_has_nothing_else(node: Node, index
     assert prepare(node, upload([dict(wheels[0], digest=OTHER), wheels[1]]))["mirror"]["different"] == ["plain"]
 
 
+@pytest.mark.soak
 def test_all_unequal_wheels_are_named_before_their_code_runs(node: Node, index: Index) -> None:
     call = f"import urllib.request; urllib.request.urlopen('{index.url}has-run/')\n"
     namesake = publish(index, "namesake", {"namesake.pth": call, "INFO/entry_points.txt": "[pytest11]\nx = namesake\n"})
@@ -110,6 +111,7 @@ def test_all_unequal_wheels_are_named_before_their_code_runs(node: Node, index: 
     assert Path(node.log).read_text()[before:].count("env_step") == 1
 
 
+@pytest.mark.soak
 def test_only_the_packages_for_linux_get_their_dependencies(node: Node, index: Index) -> None:
     index.add_wheel("linux", requires=["helper", "pinned", "sent"])
     for name, version in (("helper", "1.0"), ("sent", "1.0"), ("pinned", "1.0"), ("pinned", "2.0")):
@@ -121,7 +123,7 @@ def test_only_the_packages_for_linux_get_their_dependencies(node: Node, index: I
     assert modules_beside(node, "linux") == [{"linux", "helper", "helper1", "pinned", "pinned1"}]
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_a_failing_index_is_no_missing_package(node: Node, index: Index) -> None:
     index.faults["/simple/denied/"] = itertools.repeat(403)
     project = prepare(node, upload([publish(index, "denied")]))

@@ -109,6 +109,7 @@ def test_a_run_looks_as_without_a_mesh(node, tmp_path, words, code):
         compare(node, folder, words, code)
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("files, words, code", [
     (DOCUMENTED, ["-rA"], 1),
     (WARNING, [], 1),
@@ -195,6 +196,7 @@ def mesh_line(done: subprocess.CompletedProcess[str]) -> tuple[str, float]:
     return found[1], float(found[2])
 
 
+@pytest.mark.soak
 def test_only_changes_are_sent(node, tmp_path, tmp_path_factory):
     """The mesh makes of them what it would have been sent otherwise, byte for byte."""
     folder = write(tmp_path, {**MIXED, "old/gone.py": "", "old/deep/gone.py": "", "link/to.py": "", "run.sh": "true\n",
@@ -253,6 +255,7 @@ def test_the_recipes_without_the_projects_packages(node: Node, tmp_path: pathlib
     assert counts(folder / "report.xml")[0]["tests"] == "1"
 
 
+@pytest.mark.soak
 def test_the_recipes_with_a_packages_warning_filter(node: Node, tmp_path: pathlib.Path) -> None:
     """pytest imports the warning class before any plugin. With `-S` it has only the packages of the recipe."""
     folder = write(tmp_path / "project", {

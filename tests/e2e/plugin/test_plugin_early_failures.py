@@ -56,6 +56,7 @@ def test_maxfail_counts_the_tests_of_all_files(node, tmp_path):
     assert done.returncode == 1 and " 2 failed, 2 passed in " in done.stdout, done
 
 
+@pytest.mark.soak
 def test_failures_come_from_other_nodes(tmp_path):
     """Each of the two slots is blocked by the first file that it runs. Large tracebacks travel in several pieces."""
     loud = "def test_bad():\n    print('x' * 20000)\n    assert 0, 'é' * 20000\n" + SLEEPS + "#" * 200_000
@@ -85,6 +86,7 @@ def test_only_a_stream_that_asks_has_them(node):
         stream.close()
 
 
+@pytest.mark.soak
 def test_failed_and_changed_files_start_first(tmp_path):
     """In their order, no slot would come to the last two files. Their sizes make the suite look long."""
     fails = "import os\n\n\ndef test_bad():\n    assert 'TESTMESH_FIRST' in os.environ\n" + "#" * 50_000

@@ -67,6 +67,7 @@ def find(pattern: str, done: subprocess.CompletedProcess[str]) -> str:
     return found[1]
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("mode, more", [("detect", ["--mesh-env=PYTHONUTF8=1"]), ("mirror", [])],
                          ids=["fresh interpreter", "fork"])
 def test_a_replay_has_the_same_tests_order_and_seeds(node: Node, caller: Caller, tmp_path: Path, mode: str,

@@ -46,6 +46,7 @@ def run(mode: str, caller: Caller, node: Node, folder: Path) -> tuple[int, str]:
     return done.returncode, done.stdout + done.stderr
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("mode", MODES)
 def test_there_is_no_new_difference(caller: Caller, node: Node, tmp_path: Path, mode: str) -> None:
     folder = write(tmp_path / "probe", {"test_probe.py": Path(process_probe.__file__).read_text()})

@@ -36,6 +36,7 @@ def run(node: Node, files: Files, **options: Any) -> Any:
     return {**document["projects"]["shop"], "failures": node.tests(document["id"], outcome="failed")}
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("files", [
     KILN, {**KILN, "pyproject.toml": KILN["pyproject.toml"] + BUILD}, {**MEMBER, "requirements.txt": "-e ./lib\n"},
     {**MEMBER,
@@ -66,6 +67,7 @@ NEEDS_PLUGIN = {
     "pytest-asyncio": {"test_it.py": "import pytest\n@pytest.mark.asyncio\nasync def test_it(): pass\n"}}
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("plugin", NEEDS_PLUGIN)
 def test_a_missing_plugin_names_the_option_that_installs_it(node: Node, plugin: str) -> None:
     assert f"--with {plugin}" in str(run(node, NEEDS_PLUGIN[plugin])["notes"])

@@ -50,6 +50,7 @@ def test_doctor_names_the_package(prefix: list[str], lack: str) -> None:
     assert f"{'note' if lack else 'ok'} compilers " in line and lack in line, said
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("options", [{}, {"strict": True}], ids=["lenient", "strict"])
 def test_a_failure_after_a_failed_build_gives_no_mark(lacking: Node, options: dict[str, bool]) -> None:
     document = run(lacking, extensions.BOTH, **options)

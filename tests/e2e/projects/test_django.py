@@ -54,6 +54,7 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
         yield started
 
 
+@pytest.mark.soak
 def test_static_files_are_collected_where_pages_need_their_manifest(node: Node) -> None:
     files = {**shop("good", 'STATIC_ROOT = BASE_DIR / "collected"'), **shop("bad", "")}
     rows = node.wait_done(node.submit(zips.of_files(files)))["projects"]

@@ -64,6 +64,7 @@ def forget_environments(node: Node) -> None:
     node.start()
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("installer", INSTALLERS)
 def test_nodes_with_different_choices_agree(tmp_path: Path, index: Index, installer: str) -> None:
     students = write(tmp_path / "class", {f"s{n}/port.py": f"# {n}" for n in range(8)})
@@ -124,6 +125,7 @@ def test_a_missing_package_gets_another_chance_beside_the_inherited_versions(tmp
         assert versions(node, rerun()) == [3, 3]
 
 
+@pytest.mark.soak
 def test_a_renewal_does_not_reach_a_students_own_list(tmp_path: Path, index: Index) -> None:
     files = {"requirements.txt": "tidelib\n", "port.py": "from tidelib import VERSION\n"}
     tests = {"test_it.py": "import port\ndef test_it(): assert port.VERSION == 1\n"}
@@ -138,6 +140,7 @@ def test_a_renewal_does_not_reach_a_students_own_list(tmp_path: Path, index: Ind
         assert course.wait_marked() == {"ana": 20, "rui": 20}
 
 
+@pytest.mark.soak
 def test_an_outage_drops_no_pin(tmp_path: Path, index: Index) -> None:
     with Node(tmp_path, env=settings(index)) as node:
         first = client(node, "run", write(tmp_path / "suite", SUITE))
@@ -167,6 +170,7 @@ def test_attempts_get_the_versions_of_the_check(tmp_path: Path, index: Index) ->
         assert mark("WANTS = 3") == 20
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("installer", INSTALLERS)
 def test_an_aged_choice_is_renewed(tmp_path: Path, index: Index, installer: str) -> None:
     def renewals() -> list[str]:

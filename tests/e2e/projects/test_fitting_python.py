@@ -60,6 +60,7 @@ def minor(project: Any) -> int:
     return int(project["python"].split(".")[1])
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("packages, wanted", [
     ("newlib==1.0\n", NEWER), ("toplib\nsourcelib\n", NEWER), ("oldlib==1.0\n", OLDER), ("sourcelib\n", FIRST),
     ("oldlib\nnewlib\nnewtoo\nabsentlib\n", NEWER)])
@@ -70,6 +71,7 @@ def test_the_first_python_with_the_fewest_misfits_is_used(node: Node, packages: 
     assert ("it was built" in str(project["notes"])) == ("absentlib" in packages)
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("files, options", [
     ({}, {"python": "3.11"}), ({"testmesh.ini": "python = ==3.11.*"}, {}), ({".python-version": "3.11"}, {}),
     ({"pyproject.toml": '[project]\nname = "shop"\nversion = "1"\nrequires-python = ">=3.10,<3.12"\n'}, {})])
@@ -118,6 +120,7 @@ def test_one_syntax_error_is_enough_for_a_newer_python(node: Node) -> None:
     assert minor(run(node, "", {**files, "test_new.py": "print 'old'\n"})) == FIRST
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("package", ["sourcelib", "absentlib"])
 def test_the_extras_of_a_workflow_are_tried_beside_the_groups(node: Node, package: str) -> None:
     files = {**workflow('"3.11"', ".[fast]"),
@@ -147,6 +150,7 @@ def test_an_error_of_the_index_is_no_answer(node: Node, index: Index) -> None:
     assert project["nota"] is None and "is used, because" not in str(project["notes"])
 
 
+@pytest.mark.soak
 def test_a_build_that_runs_out_of_time_names_the_package_and_the_limit(index: Index, tmp_path: Any) -> None:
     with start(tmp_path, index, "--env-timeout", "10s") as node:
         message = run(node, "slowlib\n")["message"]

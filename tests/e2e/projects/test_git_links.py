@@ -82,6 +82,7 @@ def in_order(document: dict) -> list[dict]:
                                              key=lambda item: int(item[0].partition("-")[2] or 1))]
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("which", ["banco", "private"])
 def test_what_each_link_means(node, server, request, which):
     """Told by the number of tests; and the source says the commit and the folder."""

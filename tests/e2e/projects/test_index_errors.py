@@ -119,6 +119,7 @@ PHRASE = "Request failed after 3 attempts: no model file"
 STRICT = ("options", None, None, b'{"strict_requirements": true}')
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("installer", PIP_WITH_FULL)
 def test_the_index_decides_whether_a_build_script_met_an_index_error(tmp_path: pathlib.Path, wheels: pathlib.Path,
                                                                      installer: str) -> None:
@@ -175,6 +176,7 @@ def test_a_hand_in_runs_again_after_a_fault_and_keeps_its_time(tmp_path: pathlib
             assert (attempt["received_at"], attempt["hash"]) == (receipt["received_at"], receipt["hash"])
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("installer", INSTALLERS)
 def test_a_private_authority_adds_to_those_of_the_machine(tmp_path: pathlib.Path, installer: str) -> None:
     """pytest comes from the machine's usual index, and meshprivate from a private one."""

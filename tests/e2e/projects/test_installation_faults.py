@@ -42,9 +42,9 @@ def publish_unbuildable(index: Index, has_older_wheel: bool) -> None:
         index.files["/simple/basalt/"] += source
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("installer", INSTALLERS)
-@pytest.mark.parametrize("has_older_wheel", [pytest.param(False, marks=pytest.mark.soak), True],
-                         ids=["alone", "older-wheel"])
+@pytest.mark.parametrize("has_older_wheel", [False, True], ids=["alone", "older-wheel"])
 def test_another_node_tries_after_a_failed_build(tmp_path: Path, index: Index, installer: str,
                                                  has_older_wheel: bool, tool_wheels: dict[str, bytes]) -> None:
     index.add("basalt")
@@ -70,6 +70,7 @@ def test_another_node_tries_after_a_failed_build(tmp_path: Path, index: Index, i
         assert desk.marks == [20] * 6
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("installer", INSTALLERS)
 def test_every_project_of_a_class_is_told_of_an_older_wheel(tmp_path: Path, index: Index, installer: str) -> None:
     publish_unbuildable(index, True)
@@ -87,6 +88,7 @@ def test_every_project_of_a_class_is_told_of_an_older_wheel(tmp_path: Path, inde
 
 # ---- releases ----
 
+@pytest.mark.soak
 @NEEDS_UV
 @pytest.mark.parametrize("line", ["tally", "tally==1.1"])
 def test_a_release_of_a_moment_ago_is_installed(tmp_path: Path, index: Index, line: str) -> None:
@@ -151,6 +153,7 @@ class Timeline:
 WITHOUT_ASAN = pytest.mark.skipif(SANITIZED, reason="libfaketime cannot be loaded before ASan")
 
 
+@pytest.mark.soak
 @NEEDS_UV
 @WITHOUT_ASAN
 @pytest.mark.parametrize("options", [(), ("--env-max-age", "24h")], ids=["default", "set"])
@@ -170,6 +173,7 @@ def test_a_withdrawn_release_is_replaced_after_an_hour(tmp_path: Path, index: In
         assert time.run("roof") == (0 if options else 20)
 
 
+@pytest.mark.soak
 @NEEDS_UV
 def test_another_version_makes_no_test_flaky(tmp_path: Path, index: Index) -> None:
     before = dict(index.files)
@@ -185,6 +189,7 @@ def test_another_version_makes_no_test_flaky(tmp_path: Path, index: Index) -> No
         assert "Flaky" not in time.desk.type("rerun ID") and time.desk.marks == [0]
 
 
+@pytest.mark.soak
 @NEEDS_UV
 def test_every_project_of_a_class_is_told_of_a_failed_renewal(tmp_path: Path, index: Index) -> None:
     index.add_wheel("slate")
@@ -223,6 +228,7 @@ def test_a_renewal_counts_only_if_pytest_starts(tmp_path: Path, index: Index, in
         assert [time.run("plain", renews="no-start"), time.run("plain")] == [20, 20]
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("installer", INSTALLERS)
 def test_a_broken_release_of_pytest_gives_no_mark_until_it_is_withdrawn(tmp_path: Path, index: Index,
                                                                         installer: str) -> None:
@@ -242,6 +248,7 @@ def test_a_broken_release_of_pytest_gives_no_mark_until_it_is_withdrawn(tmp_path
         assert desk.marks == [20, 10]
 
 
+@pytest.mark.soak
 @NEEDS_UV
 def test_a_new_node_recovers_when_a_broken_release_is_withdrawn(tmp_path: Path, index: Index) -> None:
     before = break_pytest(index)

@@ -46,6 +46,7 @@ def origin(project: Any) -> tuple[str, int]:
     return project["notes"][project["note_codes"].index("migration")].split()[1], project["passed"]
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("kept", ["migrate_outputs = *.db",
                                   pytest.param("services = postgresql", marks=needs_postgresql)])
 def test_data_lasts_until_an_input_changes(node: Node, kept: str) -> None:

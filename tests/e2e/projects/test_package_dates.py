@@ -98,6 +98,7 @@ def upload(node: Node, files: Dict[str, str], tests: Optional[Dict[str, str]] = 
     return node.wait_done(node.submit(data, fields=fields))["projects"]["a"]
 
 
+@pytest.mark.soak
 @pytest.mark.skipif(sys.version_info >= (3, 14), reason="the Flask of 2020 does not run on this Python")
 def test_the_row_the_json_and_the_status_name_the_date(node: Node, server: gitserver.GitServer, api: StatusApi) -> None:
     id = post(node, "/evaluation", projects=[server.url("o/kiosk")], statuses=True, auth_token=server.token)
@@ -125,6 +126,7 @@ def test_an_unused_lock_file_does_not_prevent_the_date(node: Node, server: gitse
     assert (row["passed"], row.get("as_of")) == (1, DAY), row
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("name, options, note", [
     ("recent", {}, "try --as-of"), ("half", {}, "try --as-of"), ("failing", {}, "try --as-of"), ("refusing", {}, None),
     ("old", {"as_of": "none"}, None),
@@ -184,6 +186,7 @@ def test_pip_says_that_it_cannot(tmp_path: Path) -> None:
     assert row["nota"] is None and "that needs uv" in row["message"], row
 
 
+@pytest.mark.soak
 def test_the_plan_binds_the_date_and_its_python(tmp_path: Path, server: gitserver.GitServer,
                                                 env: Dict[str, Optional[str]]) -> None:
     oldest = glob.glob(os.path.expanduser("~/.pyenv/versions/3.8.*/bin/python3"))
@@ -209,6 +212,7 @@ def test_the_plan_binds_the_date_and_its_python(tmp_path: Path, server: gitserve
     assert (row["passed"], row["as_of"], row["python"]) == (2, DAY, "3.8"), row
 
 
+@pytest.mark.soak
 def test_an_older_python_alone_is_no_repair(tmp_path: Path, server: gitserver.GitServer,
                                             env: Dict[str, Optional[str]]) -> None:
     oldest = glob.glob(os.path.expanduser("~/.pyenv/versions/3.8.*/bin/python3"))

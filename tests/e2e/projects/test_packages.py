@@ -43,6 +43,7 @@ def bound(url: str) -> Dict[str, str]:
                               f'[[tool.uv.index]]\nname = "x"\nurl = "{url}"\nexplicit = true\n'}
 
 
+@pytest.mark.soak
 @needs_uv
 def test_a_further_index_serves_only_the_projects_that_name_it(tmp_path: pathlib.Path) -> None:
     with Index() as main, Index() as further, Index() as other:
@@ -80,6 +81,7 @@ def test_a_further_index_serves_only_the_projects_that_name_it(tmp_path: pathlib
                 assert row["blame"] == "cluster" and "the package index failed in 3 tries" in str(row)
 
 
+@pytest.mark.soak
 def test_lists_of_old_projects(tmp_path: pathlib.Path) -> None:
     resources = ("import sys, importlib.util as u; assert __import__('pkg_resources').require('pluggy', 'setuptools') "
                  "if sys.version_info < (3, 12) else not u.find_spec('pkg_resources')")

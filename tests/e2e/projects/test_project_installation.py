@@ -100,6 +100,7 @@ def run(node: Node, server: gitserver.GitServer) -> Any:
     return run_repository
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("name", ["optional", "namesake", "plain", "defaults"])
 def test_builds_and_groups_need_no_option(run: Any, name: str) -> None:
     if "setup.py" in REPOSITORIES[name] and not os.path.exists("/usr/bin/cc"):

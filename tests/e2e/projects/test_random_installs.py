@@ -23,12 +23,10 @@ pytestmark = [
     pytest.mark.skipif(SANITIZED, reason="ASan must be the first library, but libfaketime is preloaded"),
 ]
 
-# In this order: pip, a pin of an indirect package, a new release, a release that breaks pytest, a student's
-# requirements.txt, and an older wheel on one of two nodes and on the only node. Choose again if Scenario changes.
-FEATURE_SEEDS = [15, 25, 28, 34, 38, 80, 525]
+FULL_SEEDS = (*range(1, 121), 525)  # 525: an older wheel on the only node; choose again if Scenario changes
 RANGES = [text.split("-") for text in os.environ.get("TESTMESH_INSTALLS", "").split(",") if text]
 SEEDS = ([seed for ends in RANGES for seed in range(int(ends[0]), int(ends[-1]) + 1)]
-         or sorted({*seeds_of(INSTALLS), *FEATURE_SEEDS, *(range(1, 121) if FULL else ())}))
+         or sorted({*seeds_of(INSTALLS), *(FULL_SEEDS if FULL else ())}))
 JOBS = int(os.environ.get("TESTMESH_INSTALLS_JOBS", "3"))
 
 

@@ -92,7 +92,7 @@ def test_a_class_shows_its_most_common_recipe(node: Node) -> None:
     assert "setup = true\n" in show(node, id, "--recipe", "--project", "ana")
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_versions_outlast_a_new_release_of_a_package(tmp_path: Path) -> None:
     with Index() as index:
         index.add_wheel("madeup")

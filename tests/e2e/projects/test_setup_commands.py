@@ -176,7 +176,7 @@ def test_own_tests_do_not_fail_for_lack_of_the_instructors_script(node: Node) ->
     assert counts(row) == (2, 20), row
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 @pytest.mark.parametrize("more, why", [("  python -c 'exit(4)'\n", "ended with status 4"),
                                        ("deps =\n  six==1.15.0\n  six==1.16.0\n", "six")])
 def test_nothing_of_tox_remains_after_a_failed_step(node: Node, more: str, why: str) -> None:
@@ -190,8 +190,8 @@ def test_nothing_of_tox_remains_after_a_failed_step(node: Node, more: str, why: 
     assert any("run without `touch made`" in note and why in note for note in row["notes"]), row
 
 
-@pytest.mark.ci
-@pytest.mark.parametrize("last", ["true", pytest.param("false", marks=pytest.mark.soak)])
+@pytest.mark.soak
+@pytest.mark.parametrize("last", ["true", "false"])
 def test_a_second_node_follows_the_recipe_of_the_first(tmp_path: Path, last: str) -> None:
     gate = Gate()
     files = {"p/tox.ini": "[testenv]\nskip_install = true\nallowlist_externals = *\ncommands = pytest\n"

@@ -120,6 +120,7 @@ def test_others_run_beside_a_slow_installation(tmp_path: Path, index: Index, nod
             assert user.wait_done(submit(user, "pebble", QUICK), 120)["verdict"] == "passed"
 
 
+@pytest.mark.soak
 @NEEDS_UV
 def test_an_assignment_is_one_user_of_the_installers(tmp_path: Path, index: Index) -> None:
     students = [f"s{number}" for number in range(INSTALLERS + 2)]
@@ -220,6 +221,7 @@ def test_a_slow_installation_is_named(tmp_path: Path, index: Index, installer: s
         assert "building granite" in in_a_pipe(front, "show", ids["granite"]).stdout
 
 
+@pytest.mark.soak
 def test_a_slow_command_and_a_hanging_import_are_named(tmp_path: Path, index: Index) -> None:
     gate = Gate()
     prints = "print('\\x1b[1mget http://me:' + 'hunter2' * 40 + '@example.test/\\x1b[0m', 'é' * 200)\n"

@@ -37,6 +37,7 @@ def of_pyenv(version: str) -> str:
     return found[0] if found else pytest.skip(f"pyenv has no Python {version} here")
 
 
+@pytest.mark.soak
 def test_a_pin_and_newer_syntax_get_the_newer_python(tmp_path: Path) -> None:
     with Node(tmp_path, "--python", of_pyenv("3.11"), "--python", of_pyenv("3.12")) as node:
         found = evaluate(node, {"pinned": PINNED, "newer": NEWER_SYNTAX, "typo": {**NEWER_SYNTAX, "labels.py": "1 +"},

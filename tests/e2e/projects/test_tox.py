@@ -81,6 +81,7 @@ def test_an_extra_is_installed(node: Node) -> None:
     assert row["counts"] == (1, 1) and [note[:35] for note in row["notes"]] == ["tox would test the project's wheel,"]
 
 
+@pytest.mark.soak
 def test_a_django_app_keeps_its_settings_beside_an_example_site(node: Node) -> None:
     row = evaluate(node, {
         "tox.ini": "[tox]\nenvlist = py-dj42\n[testenv]\nskip_install = true\ndeps =\n    dj42: Django==4.2.*\n"
@@ -95,6 +96,7 @@ def test_a_django_app_keeps_its_settings_beside_an_example_site(node: Node) -> N
     assert (row["counts"], row["notes"]) == ((1, 0), []), row
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("options, counts", [
     ({}, (1, 0)), ({"paths": ["tests/other"]}, (0, 1)), ({"pytest_args": ["tests/other"]}, (0, 1)),
     ({"pytest_args": ["-ktest"]}, (1, 1)), ({"variables": {"SECRET_KEY": "own"}}, (0, 1)), ({"tox": "py27"}, (0, 1))])

@@ -112,6 +112,7 @@ def test_a_bad_conftest_spares_other_folders(three: Node, tmp_path: pathlib.Path
     assert found["unit/test_b.py"] == "passed" != found[f"{folder}/test_a.py"]
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("nodes, dist", [(1, {}), (2, {"dist": "loadfile"}), (2, {})], ids=str)
 def test_a_hang_delays_the_others_by_one_limit(tmp_path: pathlib.Path, nodes: int, dist: dict[str, str]) -> None:
     """Each test fails with the time at which it has ended. The second node may join only after the hang."""
@@ -151,6 +152,7 @@ def small(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
         yield node
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("words", [[], ["--strict"]], ids=str)
 @pytest.mark.parametrize("text", [
     "def test_it(tmp_path): (tmp_path / 'data').write_bytes(bytes(12 << 20))",

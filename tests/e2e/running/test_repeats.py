@@ -143,6 +143,7 @@ def test_a_project_can_ask_for_one_process(proxy: Node, tmp_path: pathlib.Path) 
     assert by_file == by_request and by_file[:2] == [4, 1]
 
 
+@pytest.mark.soak
 def test_only_a_red_divided_run_names_one_process(proxy: Node, tmp_path: pathlib.Path) -> None:
     def make(name: str, passes: bool = False) -> pathlib.Path:
         """Each run has a new name, because modules that are known to be quick may share a process."""
@@ -158,6 +159,7 @@ def test_only_a_red_divided_run_names_one_process(proxy: Node, tmp_path: pathlib
         assert said.count(ADVICE) == 1 and ADVICE + "--mesh-dist=no\n" in said, said
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("mode", ["mirror", "detect"])
 def test_workers_divide_a_short_suite(proxy: Node, tmp_path: pathlib.Path, mode: str) -> None:
     """The divided run comes first, because modules that are known to be quick may share a process."""

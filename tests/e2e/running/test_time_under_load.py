@@ -113,6 +113,7 @@ def test_a_pause_is_forgiven_and_a_test_that_noticed_it_runs_again(tmp_path: Pat
         assert re.fullmatch(r"the node was paused for \d+% of the time of a failed test", read_repeats(node))
 
 
+@pytest.mark.soak
 @pytest.mark.skipif(SANITIZED, reason="ASan must be the first library, but another one is preloaded")
 @pytest.mark.parametrize("test_s, module_s", [(5, 60), (60, 6)], ids=["test", "module"])
 def test_a_pause_that_begins_in_a_sample_is_no_timeout(tmp_path: Path, test_s: int, module_s: int) -> None:
@@ -127,6 +128,7 @@ def test_a_pause_that_begins_in_a_sample_is_no_timeout(tmp_path: Path, test_s: i
         assert read_marks(node, id) == {"steady": 20}
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("message, flags, options, outcome", [
     pytest.param("too slow", [], {}, "passed", id="about-time"),
     pytest.param("wrong", [], {}, "failed", id="plain"),
@@ -144,6 +146,7 @@ def test_load_repeats_only_an_own_failure_about_time(tmp_path: Path, message: st
         assert (result["outcome"], list(result.get("repeats", ()))) == (outcome, ["load"] * (outcome == "passed"))
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("is_given", [False, True], ids=["own", "given"])
 def test_a_repeat_in_an_undivided_suite_follows_the_earlier_modules(tmp_path: Path, is_given: bool) -> None:
     """An instructor's module must also fail alone."""
@@ -250,6 +253,7 @@ def test_a_plain_failure_is_repeated_without_a_word_about_load(tmp_path: Path) -
         assert "paused" in read_repeats(node) and "paused" not in str(document)
 
 
+@pytest.mark.soak
 def test_the_kernel_ends_a_test_at_the_cpu_limit_if_the_node_is_late(tmp_path: Path) -> None:
     with Node(tmp_path, "--module-cpu", "4s", is_warm=True) as node:
         id = submit(node, {"loop": "doze(1); compute(1e9)"}, 200)

@@ -104,6 +104,7 @@ def returned(node: Node, id: str, module: str) -> dict[str, bytes]:
 
 # ---- in every mode ----
 
+@pytest.mark.soak
 @pytest.mark.parametrize("kind", FAULTS)
 def test_an_error_outside_of_the_tests_fails_the_run_and_keeps_the_mark(node: Node, tmp_path: pathlib.Path,
                                                                         kind: str) -> None:
@@ -213,6 +214,7 @@ def test_the_python_that_is_asked_for(node: Node, tmp_path: pathlib.Path) -> Non
     assert missing.code == 3 and "Python 3.99 is required" in missing.text, missing.text
 
 
+@pytest.mark.soak
 def test_coverage(node: Node, tmp_path: pathlib.Path) -> None:
     ran = run(node, write(tmp_path, HALF_COVERED), "--cov")
     assert (ran.code, ran.project["coverage"]) == (0, 75) and "coverage 75.00 %" in ran.text, ran.text

@@ -204,6 +204,7 @@ def test_four_nodes_find_the_same_seeds(mesh: Mesh) -> None:
             assert said["counterexample"]["input"], said
 
 
+@pytest.mark.soak
 def test_a_killed_leader_changes_nothing(mesh: Mesh) -> None:
     first, second = mesh[0], mesh[1]
     id = post(first, fails_at(EVERY)).json()["id"]

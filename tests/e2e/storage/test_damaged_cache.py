@@ -95,6 +95,7 @@ def test_sound_files_are_kept(cold: Node) -> None:
     cold.start()
 
 
+@pytest.mark.soak
 @pytest.mark.harmless
 @pytest.mark.parametrize(
     ("kind", "way"), [pytest.param(kind, way, marks=size_of(kind, way)) for kind in KINDS for way in damage.WAYS]

@@ -114,7 +114,7 @@ def test_an_earlier_attempt_counts_only_after_the_acknowledgement(course: Course
     assert not losses(node) and not warned(course)
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_a_lost_attempt_is_marked_again_when_its_file_is_back(course: Course) -> None:
     node = course.node
     put_back = remove_result(node, course.students()["Ana"]["counted"]["evaluation"])
@@ -224,7 +224,7 @@ def test_a_peer_counts_the_losses(course: Course, tmp_path: Path) -> None:
         peer.wait_until(lambda: not seen(), "the loss to end")
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_the_mesh_page_lists_a_loss(chromium: Browser, tmp_path: Path) -> None:
     with Node(tmp_path, is_warm=True) as node:
         id = damage.grade(node)

@@ -100,6 +100,7 @@ def test_lack_of_space_deletes_no_class(disk: SmallDisk, node: Node) -> None:
     assert rerun(node, graded) == 202
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("limit", [("--keep", "180d"), ("--keep-bytes", "50G")])
 def test_with_a_limit_classes_are_evicted(disk: SmallDisk, tmp_path: Path, limit: tuple[str, str]) -> None:
     with Node(tmp_path, *limit, is_warm=True) as node:
@@ -146,6 +147,7 @@ def test_class_after_class_on_a_small_disk(disk: SmallDisk, node: Node) -> None:
     assert rerun(node, ids[-1]) == 202
 
 
+@pytest.mark.soak
 def test_a_large_upload_waits_for_room(disk: SmallDisk, node: Node) -> None:
     for _ in range(4):
         node.wait_done(node.submit(a_class(20)))

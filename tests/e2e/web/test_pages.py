@@ -234,6 +234,7 @@ def test_everybody_can_use_them(chromium: Browser, node: Node, run: str, place: 
     chromium.check_quiet()
 
 
+@pytest.mark.soak
 def test_scripts_and_stress_tests(chromium: Browser, node: Node) -> None:
     def add_warning(route: Any) -> None:
         route.fulfill(json={**route.fetch().json(), "warnings": [{"why": "no sandbox"}]})
@@ -310,6 +311,7 @@ def test_a_new_account_gets_the_pages_of_its_scopes(chromium: Browser, tmp_path:
         chromium.check_quiet()
 
 
+@pytest.mark.soak
 def test_the_mesh_and_a_run_whose_leader_dies(chromium: Browser, tmp_path: pathlib.Path) -> None:
     with Mesh(tmp_path, 3) as nodes:
         files = {f"p{number}/test_a.py": zips.sleeping(1.5) for number in range(12)}

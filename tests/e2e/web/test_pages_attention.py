@@ -71,7 +71,7 @@ def test_an_adjustment_counts_as_a_mark_in_the_list_too(tmp_path: pathlib.Path) 
         assert attention() == {None}
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_withheld_marks_are_not_green_and_warnings_are_short(chromium: Browser, node: Node) -> None:
     id = submit_class(node, "import tabulate\n")
     node.wait_done(id)

@@ -55,7 +55,7 @@ def printing(*gates: Gate) -> str:
     return f"import secrets\ndef test_prints(capsys):\n    with capsys.disabled():\n{body}"
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_a_finished_class_follows_marks_and_reruns(chromium: Browser, node: Node, tmp_path: pathlib.Path) -> None:
     id = new_class(node)
     page, own = (open_finished(chromium, node, path) for path in (id, f"{id}/Rui Costa"))

@@ -47,6 +47,7 @@ def test_files_and_folders_are_dropped(chromium: Browser, node: Node, tmp_path: 
     chromium.check_quiet()
 
 
+@pytest.mark.soak
 def test_a_repository_runs_its_own_tests(chromium: Browser, tmp_path: pathlib.Path) -> None:
     if gitserver.missing():
         pytest.skip(gitserver.missing())
@@ -113,6 +114,7 @@ def test_tests_are_picked_by_path(chromium: Browser, own_node: Node, tmp_path: p
     chromium.check_quiet(422)
 
 
+@pytest.mark.soak
 def test_a_class_is_marked_again(chromium: Browser, node: Node, tmp_path: pathlib.Path) -> None:
     write(tmp_path, {"test_calc.py": calculators.TESTS})
     wrong = ("tests", "tests.zip", "application/zip", zips.of_files({"test_calc.py": "def test_it(): assert 0\n"}))
@@ -143,6 +145,7 @@ def test_a_class_is_marked_again(chromium: Browser, node: Node, tmp_path: pathli
     assert node.evaluation(page.url.rpartition("/")[2])["rerun_of"] == latest
 
 
+@pytest.mark.soak
 def test_the_whole_job_without_the_client(chromium: Browser, node: Node, tmp_path: pathlib.Path) -> None:
     """Folders and a single test file, another scale, a late submission, the worksheet, and deletion."""
     write(tmp_path, {"class/Ana Silva/calc.py": calculators.GOOD, "class/Inês Reis/calc.py": calculators.SUM,

@@ -43,6 +43,7 @@ def run(course: Course, *names: str) -> str:
     return id
 
 
+@pytest.mark.soak
 def test_each_page_says_that_it_is_loading(chromium: Browser, course: Course) -> None:
     id, page = run(course, "ana", "rui"), open_as_staff(chromium, course)
     failures = "Loading the failures"

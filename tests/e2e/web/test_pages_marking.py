@@ -127,6 +127,7 @@ def test_a_class_from_criteria_to_the_table(chromium: Browser, node: Node, tmp_p
     chromium.check_quiet(422)
 
 
+@pytest.mark.soak
 def test_two_markers_and_a_failed_request(chromium: Browser, guarded: Node) -> None:
     course = new_course(guarded, {"Ana": GOOD, "Ivo": HALF})
     first, second = (staff_page(chromium, course, f"/run/{course.id}?by-hand") for _ in range(2))
@@ -233,6 +234,7 @@ def test_an_older_table_lists_its_changes(chromium: Browser, guarded: Node, tmp_
     assert (given(course, "Ana")[0], given(course, "Ivo")[0]) == ((4, None), (3, HOSTILE))
 
 
+@pytest.mark.soak
 def test_the_student_reads_points_after_publishing(chromium: Browser, guarded: Node) -> None:
     name, criterion, comment = f"Ana {HOSTILE} Li", "<img>style", f"{HOSTILE} comment"
     course = new_course(guarded, {name: HALF, "Zoe": GOOD},

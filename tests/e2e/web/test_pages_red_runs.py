@@ -17,6 +17,7 @@ def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Node, Node
         yield made
 
 
+@pytest.mark.soak
 def test_a_failure_appears_at_once_and_is_taken_back(chromium: Browser, tmp_path: pathlib.Path) -> None:
     gate, disturbed = Gate(), Disturbed("<b> is too slow")
     with distant_runner(tmp_path, repeats=True) as (front, runner):

@@ -100,6 +100,7 @@ def test_forks_and_folders_stay_apart(chromium: Browser, git: GitServer, front: 
     chromium.check_quiet()
 
 
+@pytest.mark.soak
 def test_the_list_names_several_urls_and_explains_missing_tests(chromium: Browser, git: GitServer,
                                                                tmp_path: Path) -> None:
     names = ["blog", "chat", "shop", "wiki"]
@@ -133,6 +134,7 @@ def test_the_list_names_several_urls_and_explains_missing_tests(chromium: Browse
         chromium.check_quiet()
 
 
+@pytest.mark.soak
 def test_a_failure_is_compared_with_the_last_pass(chromium: Browser, git: GitServer, front: Node) -> None:
     def push(branch: str, test: str, six: str, **more: Any) -> tuple[str, Any]:
         commit = git.repository("eva/shop", {"test_sum.py": test, "requirements.txt": f"six=={six}\n"}, branch=branch)

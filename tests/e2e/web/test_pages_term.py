@@ -49,7 +49,7 @@ def agree(page: Any, verb: str) -> None:
     page.locator("dialog").first.wait_for(state="detached")
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_preview_cancel_discard_and_close(chromium: Browser, guarded: Node) -> None:
     course = Course.create(guarded, STAFF, TESTS, "Tess\nIvo\n", name="Units", attempts=3)
     course.hand_in("Tess", GOOD)

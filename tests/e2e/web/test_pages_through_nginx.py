@@ -9,7 +9,7 @@ import pytest
 from front import Front, find_nginx
 from mesh import Mesh
 
-pytestmark = pytest.mark.ci
+pytestmark = pytest.mark.soak
 
 if find_nginx() is None:
     pytest.skip("nginx is not installed", allow_module_level=True)

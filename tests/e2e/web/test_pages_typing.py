@@ -80,7 +80,7 @@ def release(page: Any, held: list[Any]) -> None:
     held.pop().continue_()
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_a_colleague_saves_the_open_fields(chromium: Browser, node: Node) -> None:
     course = Class(node, layout=20, essay=20)
     first, second = course.open(chromium), course.open(chromium)

@@ -89,7 +89,7 @@ def test_a_lost_run_counts_as_running(tmp_path: pathlib.Path) -> None:
         assert [one["state"] for one in timeline["periods"] if one["from_ms"] < held_ms <= one["to_ms"]] == ["running"]
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_the_page_grows_and_ends_with_the_sentence_of_the_client(chromium: Browser, node: Node) -> None:
     files = {f"quick/test_{number}.py": zips.passing(1) for number in range(20)}
     # It takes most of the run, however long a busy machine needs until then.

@@ -36,6 +36,7 @@ def test_a_hidden_test_before_a_visible_one_needs_a_decision(tmp_path: pathlib.P
         assert ("`conceal = no`" in report.get("refusal", "")) == (is_refused and not options)
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("more", [
     {"1.in": "1", "1.out": "1"},
     {"pytest.ini": "[pytest]\naddopts = --doctest-modules"},

@@ -296,6 +296,7 @@ def test_a_test_that_never_ends_costs_itself_alone(runner):
     assert (result["outcome"], result["limit"]) == ("failed", None)
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("loop, lines", [
     ("while True: pass", "2"), ("while True:\n    try: int(input())\n    except: pass", "234"),
     ("import time\ntime.sleep(60)", "3")])
@@ -306,6 +307,7 @@ def test_an_import_that_never_ends_says_where(runner, loop, lines):
     assert re.fullmatch(f"ImportTimeout: still busy after 1.5 s at calc.py:[{lines}]", result["message"])
 
 
+@pytest.mark.soak
 def test_a_later_alarm_does_not_move_the_place_of_an_import_timeout(runner):
     runner.write("calc.py", "while True: pass\n")
     result = alone(runner, "import time\ntry:\n    import calc\nfinally:\n    time.sleep(60)\ndef test_a(): pass\n",

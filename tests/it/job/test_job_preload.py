@@ -128,7 +128,7 @@ def compare(runner: jobrun.Runner, case: Case, *options: str) -> None:
     assert (found, witnesses) == (expected, {"passed" if case.is_preloaded else "skipped"})
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_a_session_and_its_second_run_fork_after_the_import(tmp_path: pathlib.Path) -> None:
     runner = runner_with(tmp_path, "numpy", "hypothesis")  # test_job_seeds.py has this environment, too
     compare(runner, CASES["forbidden package"], "--given", "--seed", "7")

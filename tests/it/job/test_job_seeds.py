@@ -121,6 +121,7 @@ def test_second(): print("drew", random.random())
 FIXTURE = "import pytest, random\n@pytest.fixture(scope='{}', autouse=True)\ndef seeded(): random.seed(42)"
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("top, conftest", [
     ("random.seed(42)", ""), ("import helpers", ""), ("", "from random import seed, random\nseed(42)\nrandom()"),
     ("", "import random\ndef pytest_configure(): random.seed(42)"),
