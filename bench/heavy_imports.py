@@ -11,7 +11,7 @@ import made
 ABOUT = "100 students with pandas and scikit-learn, five sets of imports, half fail / plain pytest, two at a time"
 GOAL = 0.35
 
-PACKAGES = ["pandas==2.3.3", "scikit-learn==1.7.2"]
+PACKAGES = ["pandas==3.1.2", "scikit-learn==1.10.0"]
 IMPORTS = (
     "import pandas as pd\nfrom sklearn.linear_model import LinearRegression as Model",
     "import numpy as np\nimport pandas as pd\nfrom sklearn.linear_model import Ridge as Model",
