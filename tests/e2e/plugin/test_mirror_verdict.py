@@ -191,7 +191,7 @@ def test_a_long_test_is_named_while_it_runs(suite: Suite) -> None:
 
 def test_a_missing_package_must_be_installed_here(suite: Suite) -> None:
     suite.write(test_a="def test_it(): import made_up\n")
-    text = suite.run("1 failed")
+    text = suite.run("1 failed", "-vv")  # pytest otherwise cuts the message in its summary
     assert "install that package" in text and "requirements.txt" not in text, text
 
 
