@@ -113,6 +113,7 @@ def test_ctrl_c_does_not_wait_for_the_next_event(windows: Windows, tmp_path: Pat
             node.process.send_signal(signal.SIGCONT)
             process.kill()
         id = node.get_json("/evaluation")["evaluations"][0]
+        assert f"has not confirmed that evaluation {id} is cancelled" in output.decode()
         assert node.wait_done(id)["status"] == "cancelled"
 
 
