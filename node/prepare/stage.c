@@ -154,7 +154,7 @@ void stage_name_python(struct prepare_work *work, const char *version)
                        doc_python_minor(version));
 }
 
-static const char *find_default_python(const struct prepare_work *work)
+const char *stage_find_default_python(const struct prepare_work *work)
 {
     size_t count = 0;
     if (work->req->pythons.count > 0)
@@ -171,7 +171,7 @@ bool stage_choose_python(struct prepare_work *work)
         return true;
     const char *version = described->version, *local = stage_find_python(work, version);
     const char *other =
-        described->is_wish && !setup->is_python_fixed ? find_default_python(work) : NULL;
+        described->is_wish && !setup->is_python_fixed ? stage_find_default_python(work) : NULL;
     unsigned minor = doc_python_minor(version);
     report->described_python = local;
     report->default_python = local && !doc_choice_is_equal(other, local) ? other : NULL;

@@ -99,6 +99,8 @@ void stage_use_candidates(struct prepare_work *work);
 /* Returns this node's equal version, else its first with the same minor version; borrowed. Returns
  * NULL if there is none. */
 const char *stage_find_python(const struct prepare_work *work, const char *version);
+/* The same for the evaluation's default version. */
+const char *stage_find_default_python(const struct prepare_work *work);
 
 /* Records the minor version ("3.12") in `work->self.python`, if the request lists the Pythons of
  * the mesh. */

@@ -39,6 +39,15 @@ static void put_pythons(const struct prepare_work *work, struct buf *out)
                    work->req->given_python ? work->req->given_python : "");
 }
 
+/* The default is not named, so that most reruns find the description of their first run. */
+static void put_fixed_python(const struct prepare_work *work, struct buf *out)
+{
+    const struct setup *setup = stage_get_setup(work);
+    if (setup->is_python_fixed &&
+        stage_find_python(work, setup->python) != stage_find_default_python(work))
+        buf_printf(out, "--fixed-python=%s\n", setup->python);
+}
+
 static void put_services(const struct prepare_work *work, struct buf *out)
 {
     uint32_t requested = work->req->options.services | work->req->given_services;
@@ -129,6 +138,7 @@ static void put_arguments(const struct prepare_work *work, struct buf *out)
 {
     const struct doc_options *options = &work->req->options;
     put_pythons(work, out);
+    put_fixed_python(work, out);
     put_date(work, out);
     put_services(work, out);
     if (options->python)

@@ -164,7 +164,7 @@ def describe_folder(project: Project, asked: Request, packages: List[Row], are_a
         lists = (drop_students_lists if are_all else let_given_decide)(project, lists)
     if are_all:
         run["has_fixed_packages"] = True
-    plain = in_plain_form(owner, lists, asked.given, in_use)
+    plain = in_plain_form(owner, lists, asked.given, asked.fixed_python or in_use)
     if not asked.given:
         mark_declared(project, owner, lists, plain, tox)
     pinned = find_pinned(project, plain.full, run)

@@ -34,6 +34,7 @@ class Request(NamedTuple):
     has_own_command: bool  # the arguments and the directory of tox's test command do not apply
     as_of: str           # the cutoff date for packages, from the request, instructor or commit; or "none"
     dated_pythons: List[str]  # the versions among which that date chooses; empty for all
+    fixed_python: str    # the version that a fallback or an earlier plan has chosen, unless it is the default
     settings: str        # the path of a JSON file with the upload's parsed testmesh.ini files
     answers: str         # the path of a file with the answers that tox, uv and the backend have given so far
     is_mirror: bool      # Mirror mode: the caller's own environment is reproduced, and nothing is detected.
@@ -60,7 +61,7 @@ def read_request(args: Sequence[str]) -> Request:
                    "".join(values("prefer-python")), values("extra"), values("group"), "--coverage" in args,
                    "--given" in args, next(iter(values("class-python")), None), values("here"), values("service"),
                    "".join(values("tox")), values("path"), "--own-command" in args,
-                   "".join(values("as-of")), values("dated-python"),
+                   "".join(values("as-of")), values("dated-python"), "".join(values("fixed-python")),
                    "".join(values("settings")), "".join(values("answers")),
                    "--mirror" in args, "".join(values("directory")),
                    "--as-author" in args and "--given" not in args, "--url" in args, "".join(values("folder")),

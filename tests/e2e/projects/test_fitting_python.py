@@ -91,6 +91,15 @@ def test_an_older_python_stays_only_if_as_many_modules_import(node: Node) -> Non
     assert minor(project) == OLDER and "--python 3.11 did not help" in str(project["notes"])
 
 
+@pytest.mark.skipif(not find_python(15), reason="needs Python 3.15")
+def test_an_older_python_keeps_the_pytest_that_the_default_cannot_run(index: Index, tmp_path: Any) -> None:
+    files = {"test_it.py": "import pytest\ndef test_it(): assert pytest.__version__ == '7.1.2'\n"}
+    with Node(tmp_path, "--python", str(find_python(15)), "--python", str(find_python(OLDER)),
+              env={"PIP_EXTRA_INDEX_URL": index.url}) as node:
+        project = run(node, "oldlib\npytest==7.1.2\n", files)
+    assert (minor(project), project["nota"]) == (OLDER, 20) and "too old" not in str(project["notes"])
+
+
 def workflow(versions: str, install: str = "pytest") -> Files:
     return {".github/workflows/ci.yml": f"""on: push
 jobs:

@@ -246,7 +246,9 @@ def test_dependencies_of_pytest_are_raised_with_it(read: Read, pytest_line: str,
     assert read({"requirements.txt": "attrs==19.1.0\npluggy==0.9.0\npy==1.8.1\n" + pytest_line})["lines"] == lines
 
 
-@pytest.mark.parametrize("pythons, line", [(("3.15", "3.11"), "pytest<8,>=7.3.2"), (("3.13", "3.15"), "pytest==7.1.2")])
+@pytest.mark.parametrize("pythons, line", [
+    (("3.15", "3.11"), "pytest<8,>=7.3.2"), (("3.15", "3.11", "--fixed-python=3.11"), "pytest==7.1.2"),
+    (("3.13", "3.15"), "pytest==7.1.2"), (("3.13", "3.15", "--fixed-python=3.15"), "pytest<8,>=7.3.2")])
 def test_pytest_is_raised_for_a_python_that_cannot_run_it(read: Read, pythons: Any, line: str) -> None:
     assert read({"requirements.txt": "pytest==7.1.2\n"}, *pythons)["lines"] == [line]
     assert read({"requirements.txt": "pytest==7.4.0\n"}, *pythons)["lines"] == ["pytest==7.4.0"]
