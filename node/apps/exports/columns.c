@@ -49,6 +49,14 @@ size_t columns_titled(const struct sheet *sheet, const char *titles)
     return SHEET_NONE;
 }
 
+static bool has_titled_mark(const struct sheet *sheet)
+{
+    for (size_t c = 0; c < sheet_columns(sheet) && c < TITLES_MAX; c++)
+        if (title_read(title_of(sheet, c)) == TITLE_MARK)
+            return true;
+    return false;
+}
+
 bool columns_is_unmarked(const char *text)
 {
     return is_one_of(text, "|-|N/A|Needs Grading|Needs Marking|In Progress|");
@@ -60,7 +68,8 @@ bool columns_read_mark(const char *text, uint32_t *hundredths)
 {
     owned_mem char *plain = NULL;
     const char *exponent = text + strspn(text, DIGITS ".,");
-    if (exponent > text && toupper((unsigned char)*exponent) == 'E') { /* "2,00E+01" */
+    /* "2,00E+01". A spreadsheet always writes the sign; "4E1" is the name of a class. */
+    if (exponent > text && toupper((unsigned char)*exponent) == 'E' && strspn(exponent + 1, "+-")) {
         owned_mem char *number = mem_strdup(text);
         char *comma = strchr(number, ','), *end;
         if (comma)
@@ -363,7 +372,10 @@ static int find_moodle(struct columns *self, const struct sheet *sheet, struct e
     find_maximum(&found, sheet, title_is_participant(id));
     if (found.maximum == SHEET_NONE && is_moodle && refuse_scale(&found, sheet, err))
         return err->code;
-    if (found.maximum == SHEET_NONE && !title_is_participant(id))
+    /* An instructor's own table may have logins, and a class whose number is in every row. */
+    if (!title_is_participant(id) &&
+        (found.maximum == SHEET_NONE ||
+         (has_titled_mark(sheet) && !title_is_maximum(title_of(sheet, found.maximum)))))
         return 0;
     *self = found;
     self->platform = is_moodle ? PLATFORM_MOODLE : PLATFORM_NONE;
@@ -407,7 +419,7 @@ static struct assignment read_title(const struct columns *self, const char *titl
         if (isdigit((unsigned char)*points))
             return make_assignment(PLATFORM_BLACKBOARD, title, end, points);
     }
-    for (end = title; self->platform == PLATFORM_CANVAS && *end; end++) {
+    for (end = title; self->section != SHEET_NONE && *end; end++) {
         size_t bracket = *end == '(' ? 1 : str_starts_with(end, "（") ? strlen("（") : 0;
         size_t digits = bracket ? strspn(end + bracket, DIGITS) : 0;
         if (digits > 0 && is_one_of(end + bracket + digits, ")|）|"))
@@ -438,12 +450,14 @@ static void find_canvas(struct columns *self, const struct sheet *sheet)
     self->platform = PLATFORM_CANVAS;
     self->id = id;
     self->name = name;
-    /* An instructor's own table may have these three titles too. */
+    self->section = u64_max(section, u64_max(id, name));
+    /* An instructor's own table may have these three titles too, and "Quiz (30)" beside "Grade". */
     size_t last;
-    if (count_assignments(self, sheet, &last) > 0 ||
+    bool is_export =
+        (count_assignments(self, sheet, &last) > 0 && !has_titled_mark(sheet)) ||
         columns_titled(sheet, "SIS User ID|SIS Login ID|") != SHEET_NONE ||
-        (sheet->head + 1 < sheet->row_count && !columns_is_student(self, sheet, sheet->head + 1)))
-        self->section = u64_max(section, u64_max(id, name));
+        (sheet->head + 1 < sheet->row_count && !columns_is_student(self, sheet, sheet->head + 1));
+    self->section = is_export ? self->section : SHEET_NONE;
 }
 
 /* The maximum is in the title, or in a row above the students as with Canvas. */

@@ -91,6 +91,12 @@ bool title_is_participant(const char *text)
     return has_beginning(" particip partecipante teilnehmer deelnemer участник ", letters);
 }
 
+bool title_is_maximum(const char *text)
+{
+    owned_mem char *letters = people_letters(text);
+    return strstr(letters, "max") || has_beginning(" outof total points possible best ", letters);
+}
+
 bool title_is_total(const char *text)
 {
     owned_mem char *letters = people_letters(text);

@@ -271,6 +271,20 @@ static void the_only_column_of_grades_needs_no_option(void **unused)
     changes("Name,Grade\nAna,{>10.00}\nRui,absent\n", &ana, 1, 0);
 }
 
+static void other_columns_do_not_displace_the_one_for_grades(void **unused)
+{
+    (void)unused;
+    struct summary_project ana = project("Ana", "");
+    changes("Login,Name,Register No,Class,Grade\nS1001,Ana,7,4,{>10.00}\n", &ana, 1, 0);
+    changes("Login,Name,Grade,Class\nstudent1,Ana,{>10.00},4\n", &ana, 1, 0);
+    changes("Login,Name,Grade,Out of\nS1001,Ana,{>2.00},4\n", &ana, 1, 0);
+    changes("Login,Name,Nota,Máx.\nS1001,Ana,{>2.00},4\n", &ana, 1, 0);
+    changes("Student,ID,Section,Quiz (30),Grade\nAna,5,A,25,{>10.00}\n", &ana, 1, 0);
+    changes("Student,ID,Section,平时（30）,Grade\nAna,5,A,25,{>10.00}\n", &ana, 1, 0);
+    refuses("Login,Name,Register No,Class,Lab\nS1001,Ana,7,4E1,\n", "worksheet-column",
+            "no column");
+}
+
 static void an_odd_maximum_is_named_and_ignored(void **unused)
 {
     (void)unused;
@@ -421,6 +435,7 @@ int main(void)
         CASE(existing_marks_are_listed_or_kept),
         CASE(a_worksheet_may_have_been_edited),
         CASE(the_only_column_of_grades_needs_no_option),
+        CASE(other_columns_do_not_displace_the_one_for_grades),
         CASE(an_odd_maximum_is_named_and_ignored),
         CASE(extra_credit_is_capped),
         CASE(a_moodle_scale_is_refused),
