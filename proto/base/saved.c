@@ -5,6 +5,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/utf8.h"
 
+#include <ctype.h>
 #include <iconv.h>
 #include <stdint.h>
 #include <string.h>
@@ -51,14 +52,16 @@ static void convert(const char *to, const char *from, const char *bytes, size_t 
 }
 
 /* Returns the offset of the first unit of UTF-16LE that ends a line of single bytes, as `echo >>`
- * appends it; else `len`. Such a line would become CJK, and its end a lone letter of Gurmukhi. In
- * real text, that letter follows a space or stands beside another one. */
+ * appends it; else `len`. Such a line would become CJK, and its end a lone letter of Gurmukhi or
+ * Gujarati. In real text, that letter follows a space or a sign, or stands beside another one. */
 static size_t find_appended_line(const unsigned char *at, size_t len)
 {
-    for (size_t i = 4; i + 1 < len; i += 2)
+    for (size_t i = 4; i + 1 < len; i += 2) {
+        bool follows_bytes = at[i - 1] > ' ' || (at[i - 1] == ' ' && isprint(at[i - 2]));
         if (at[i + 1] == '\n' &&
-            (at[i] == '\r' || (at[i - 1] >= ' ' && (i + 3 >= len || at[i + 3] != '\n'))))
+            (at[i] == '\r' || (follows_bytes && (i + 3 >= len || at[i + 3] != '\n'))))
             return i;
+    }
     return len;
 }
 

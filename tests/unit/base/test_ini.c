@@ -113,6 +113,7 @@ static void test_how_people_save_it(void **unused)
     SAVED("\xff\xfex\0\n\0Ines\r\n\r\n", "x\n\u6e49\u7365\ufffd\u0a0d");
     SAVED("\xff\xfe\x30\n.\n \0(\n\n\0Qg\nN", "\u0a30\u0a2e \u0a28\n\u6751\u4e0a");
     SAVED("\xff\xfe& 0\n.\n", "\u2026\u0a30\u0a2e");
+    SAVED("\xff\xfe\x1c \x85\n\x1d \xb9 \xeb\n", "\u201c\u0a85\u201d\u20b9\u0aeb");
     SAVED("\xfe\xffgQN\n", "\u6751\u4e0a");
 }
 
