@@ -19,9 +19,11 @@ PREPARES = re.compile(r"(?i)(?<![a-z])(migrat|upgrade|init|seed|create|schema|fi
 PREPARES_NOTHING = re.compile(r"(?i)(?<![a-z])(\w{0,9}(lint|check)s?|format|fmt|style|audit|verify|validate|docs?|help"
                               r"|version|install|deps|wait|clean|compileall|py_compile|setup\.py|manage\.py)(?![a-z])")
 OTHER_TOOL = re.compile(r"sudo|apt.*|brew|git|docker.*|np[mx]|p?npm|yarn|curl|wget|ls|rm|mv|find|pip.*|uvx?|poetry|pdm"
-                        r"|conda|venv|ruff|flake8|black|isort|mypy|pyright|bandit|pycodestyle|pre-commit")
-# The value of an assignment may be a secret, unless it says where the code is.
-VALUE = re.compile(r"""(?<!\S)([A-Z_]\w*(?<!PATH)(?<!_APP)(?<!_MODULE)=)("[^"]*"|'[^']*'|\S)+""")
+                        r"|hatch|conda|\w*mamba|pyenv|ensurepip|venv|ruff|flake8|black|isort|mypy|pyright|bandit"
+                        r"|pycodestyle|pre-commit")
+# A value may be a secret: that of an option with such a name, and that of an assignment unless it says where code is.
+VALUE = re.compile(r"(?<!\S)([A-Z_]\w*(?<!PATH)(?<!_APP)(?<!_MODULE)=|--[\w-]*(?:token|secret|pass(?:word)?|key)(?:=| +))"
+                   r"""("[^"]*"|'[^']*'|\S)+""")
 
 
 class JobSteps(str):
