@@ -490,7 +490,8 @@ static int unpack_all(struct inspection *self, const struct opt_list *operands, 
     struct client_upload upload = {0};
     owned_instructor instructor = {0};
     if (link_is_repository(operands->items[0]) && access(operands->items[0], F_OK) != 0)
-        return err_set(err, ERR_INVALID, "inspect takes no URL: clone the repository first");
+        return err_set(err, ERR_INVALID,
+                       "no such file or folder; if this is a URL, clone the repository first");
     if (options->tests != NULL &&
         (instructor_pack(&instructor, options->tests, &(struct opt_list){0}, operands, &upload,
                          err) != 0 ||

@@ -213,7 +213,7 @@ class Node:
     def _parse_url(address: str) -> str:
         url = (address if "://" in address else "http://" + address).rstrip("/")
         parts = urllib.parse.urlsplit(url)
-        if parts.scheme not in ("http", "https") or not parts.hostname or parts.hostname.isdigit():
+        if parts.scheme not in ("http", "https") or not parts.hostname or parts.netloc.isdigit():
             raise Refused(0, "", f"{address[:200]!r} is not the URL of a node, such as {DEFAULT_URL}")
         return url
 
