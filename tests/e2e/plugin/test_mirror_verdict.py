@@ -191,8 +191,17 @@ def test_a_long_test_is_named_while_it_runs(suite: Suite) -> None:
 
 def test_a_missing_package_must_be_installed_here(suite: Suite) -> None:
     suite.write(test_a="def test_it(): import made_up\n")
-    text = suite.run("1 failed", "-vv")  # pytest otherwise cuts the message in its summary
-    assert "install that package" in text and "requirements.txt" not in text, text
+    text = suite.run("1 failed")
+    assert "install that package" in text.partition("= FAILURES =")[2] and "requirements.txt" not in text, text
+
+
+@pytest.mark.parametrize("mode", ["mirror", "detect"])
+def test_advice_follows_the_traceback(suite: Suite, mode: str) -> None:
+    """pytest cuts the message in its summary, and the last failure of a run has no early line."""
+    suite.write(test_a="def test_url(): os.environ['SHOP_URL']\ndef test_sum(): assert 1 + 1 == 3\n")
+    done = suite.caller.run(suite.folder, f"--mesh={suite.node.address}", f"--mesh-mode={mode}", **suite.variables)
+    sections = re.findall(r"^-+ mesh -+\n(.*?):", done.stdout, re.M)
+    assert sections == ["the environment variable SHOP_URL is not set"], done.stdout + done.stderr
 
 
 def test_a_path_after_the_address_of_a_node(suite: Suite) -> None:
