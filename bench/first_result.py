@@ -108,6 +108,9 @@ def lock(project: Project, uv: str, python: str) -> Project:
 def list_projects(uv: str, python: str) -> dict[str, Project]:
     flask = WEB.format(module="flask", kind="Flask", name="__name__")
     fastapi = WEB.format(module="fastapi", kind="FastAPI", name="")
+    itsdangerous = read_project("itsdangerous", "-e", ".", "-r", "requirements/tests.txt")
+    # Without its pins, because that freezegun cannot be imported on Python 3.15.
+    itsdangerous.files["requirements/tests.txt"] = itsdangerous.files["requirements/tests.in"]
     return {
         "django": make_project("hatchling", ["django"], DJANGO),
         "flask": make_project("setuptools", ["flask"], flask),
@@ -116,7 +119,7 @@ def list_projects(uv: str, python: str) -> dict[str, Project]:
         "pandas": make_project("poetry-core", ["pandas"], PANDAS),
         "pandas-scipy": make_project("hatchling", ["pandas", "scipy"], SCIPY),
         "tox": make_project("flit_core", [], PLAIN, **{"tox.ini": TOX}),
-        "itsdangerous": read_project("itsdangerous", "-e", ".", "-r", "requirements/tests.txt"),
+        "itsdangerous": itsdangerous,
         "toolz": read_project("toolz", "-e", ".", "pytest"),
         "cachetools": read_project("cachetools", "-e", ".", "pytest"),
         "sqlparse": read_project("sqlparse", "-e", ".", "pytest"),
