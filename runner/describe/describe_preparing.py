@@ -22,8 +22,8 @@ OTHER_TOOL = re.compile(r"sudo|apt.*|brew|git|docker.*|np[mx]|p?npm|yarn|curl|wg
                         r"|hatch|conda|\w*mamba|pyenv|ensurepip|venv|ruff|flake8|black|isort|mypy|pyright|bandit"
                         r"|pycodestyle|pre-commit")
 # A value may be a secret: that of an option with such a name, and that of an assignment unless it says where code is.
-VALUE = re.compile(r"(?<!\S)([A-Z_]\w*(?<!PATH)(?<!_APP)(?<!_MODULE)=|--[\w-]*(?:token|secret|pass(?:word)?|key)(?:=| +))"
-                   r"""("[^"]*"|'[^']*'|\S)+""")
+VALUE = re.compile(r"(?<!\S)([A-Z_]\w*(?<!PATH)(?<!_APP)(?<!_MODULE)="
+                   r"""|--[\w-]*(?:token|secret|pass(?:word)?|key)(?:=| +))("[^"]*"|'[^']*'|\S)+""")
 
 
 class JobSteps(str):
