@@ -374,8 +374,9 @@ static int find_moodle(struct columns *self, const struct sheet *sheet, struct e
         return err->code;
     /* An instructor's own table may have logins, and a class whose number is in every row. */
     if (!title_is_participant(id) &&
-        (found.maximum == SHEET_NONE ||
-         (has_titled_mark(sheet) && !title_is_maximum(title_of(sheet, found.maximum)))))
+        (found.maximum == SHEET_NONE || title_is_class(title_of(sheet, found.maximum)) ||
+         (has_titled_mark(sheet) && title_read(title_of(sheet, found.mark)) != TITLE_MARK &&
+          !strcasestr(title_of(sheet, found.maximum), "max"))))
         return 0;
     *self = found;
     self->platform = is_moodle ? PLATFORM_MOODLE : PLATFORM_NONE;

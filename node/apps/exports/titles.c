@@ -91,10 +91,12 @@ bool title_is_participant(const char *text)
     return has_beginning(" particip partecipante teilnehmer deelnemer участник ", letters);
 }
 
-bool title_is_maximum(const char *text)
+bool title_is_class(const char *text)
 {
+    static const char words[] =
+        " class classe clase klasse klas turma section year jahr ano annee semester semestre ";
     owned_mem char *letters = people_letters(text);
-    return strstr(letters, "max") || has_beginning(" outof total points possible best ", letters);
+    return has_word(words, letters) || has_word(titles[TITLE_GROUP], letters);
 }
 
 bool title_is_total(const char *text)

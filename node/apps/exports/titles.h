@@ -28,8 +28,8 @@ bool title_is_no_group(const char *text);
 /* Whether a text begins as Moodle's "Participant 41234" does. */
 bool title_is_participant(const char *text);
 
-/* Whether a column with this title may state the highest possible mark. */
-bool title_is_maximum(const char *text);
+/* Whether a column with this title has the students' class, year or group. */
+bool title_is_class(const char *text);
 
 /* Whether a row that begins with this text has sums or averages. */
 bool title_is_total(const char *text);

@@ -278,7 +278,8 @@ static void other_columns_do_not_displace_the_one_for_grades(void **unused)
     changes("Login,Name,Register No,Class,Grade\nS1001,Ana,7,4,{>10.00}\n", &ana, 1, 0);
     changes("Login,Name,Grade,Class\nstudent1,Ana,{>10.00},4\n", &ana, 1, 0);
     changes("Login,Name,Grade,Out of\nS1001,Ana,{>2.00},4\n", &ana, 1, 0);
-    changes("Login,Name,Nota,Máx.\nS1001,Ana,{>2.00},4\n", &ana, 1, 0);
+    changes("Login,Name,Nota,Cotação\nS1001,Ana,{>2.00},4\n", &ana, 1, 0);
+    changes("Login,Name,Register No,Room,Grade\nS1001,Ana,7,4,{>10.00}\n", &ana, 1, 0);
     changes("Student,ID,Section,Quiz (30),Grade\nAna,5,A,25,{>10.00}\n", &ana, 1, 0);
     changes("Student,ID,Section,平时（30）,Grade\nAna,5,A,25,{>10.00}\n", &ana, 1, 0);
     refuses("Login,Name,Register No,Class,Lab\nS1001,Ana,7,4E1,\n", "worksheet-column",
