@@ -4,6 +4,7 @@ In strict mode, ending.py returns it as journal.json. Empty fields are left out,
 
     properties   {test: [[name, value]]} of record_property
     warnings     {test: count}, if pytest has a limit for warnings; the node keeps only the first ones of a module
+    advice       {test: text} on the likely cause of a failure, which pytest would cut from its message
     written      the files that the process wrote into the project and does not return
     checks       {plugin: its summary, or null if its final checks were skipped}, from worker.py
     worker       [workerinput, workeroutput as serial.py encodes it, number of tests that ran], from worker.py
@@ -75,6 +76,7 @@ class Journal:
         self.failed: set[str] = set()
         self.properties: dict[str, list[list[str]]] = {}
         self.warnings: dict[str, int] = {}
+        self.advice: dict[str, str] = {}
         self.checks: dict[str, str | None] = {}
         self.worker: list[Any] = []
         self.exit: list[Any] = []
@@ -106,11 +108,14 @@ class Journal:
             name = self.mask(self.ids.of(nodeid, ""))
             self.warnings[name] = self.warnings.get(name, 0) + 1
 
+    def add_advice(self, nodeid: str, text: str) -> None:
+        self.advice[self.mask(self.ids.of(nodeid, ""))] = self.mask(text)
+
     def close(self, returned: Container[str]) -> dict[str, bytes]:
         """Returns the entries for the zip, after pytest has ended. The caller fetches the paths in `returned`."""
         written = (self.mask(path) for path in find_written(self.root, self.begin_ns) if path not in returned)
         fields = {"properties": self.properties, "warnings": self.warnings, "checks": self.checks,
-                  "worker": self.worker, "exit": self.exit,
+                  "worker": self.worker, "exit": self.exit, "advice": self.advice,
                   "written": sorted(itertools.islice(written, WRITTEN_MAX)),
                   "replay": self.failed and self._describe_process()}
         fields = {key: value for key, value in fields.items() if value}

@@ -442,10 +442,9 @@ class Recorder:
         self.called = {}       # nodeid -> its item, if it was called again since pytest began the report of its call
         self.harmless = (pytest.skip.Exception, pytest.xfail.Exception, pytest.exit.Exception)
         self.is_worker = False
-        self.is_for_pytest = "TESTMESH_PLUGIN" in job["variables"]  # the caller is `pytest --mesh`
-        if not self.is_for_pytest and not job["known"]:  # the caller's pytest shows all warnings
+        if "TESTMESH_PLUGIN" not in job["variables"] and not job["known"]:  # the caller's pytest shows all warnings
             self.helpers.append(unchecked.Finder(self))
-        if self.is_own and self.is_for_pytest:  # see roles.py
+        if self.is_own and "TESTMESH_PLUGIN" in job["variables"]:  # see roles.py
             from . import exits, reporter, worker
 
             if self.ending.journal:
@@ -699,21 +698,18 @@ class Recorder:
     @pytest.hookimpl(hookwrapper=True, tryfirst=True)
     def pytest_runtest_makereport(self, item, call):
         self.called.pop(item.nodeid, None)
-        made = yield
+        yield
         excinfo = call.excinfo and (call.excinfo.type, call.excinfo.value)
         self.raised[item.nodeid, call.when] = self._is_harmful(excinfo)
         if excinfo:
             self.flags[item.nodeid, call.when] = self._flags_of(excinfo[1])
             causes.send_limit(self.stream, excinfo[1])
-            hint = self.missing[item.nodeid, call.when] = causes.hint_for_limit(excinfo[1]) or \
+            self.missing[item.nodeid, call.when] = causes.hint_for_limit(excinfo[1]) or \
                 causes.hint_for_service(excinfo[1]) or self.causes.hint_for_missing(excinfo[1])
-            if isinstance(hint, causes.Unsupported):
-                causes.send_code(self.stream, hint)
-            elif hint and causes.is_url():
+            if isinstance(self.missing[item.nodeid, call.when], causes.Unsupported):
+                causes.send_code(self.stream, self.missing[item.nodeid, call.when])
+            elif self.missing[item.nodeid, call.when] and causes.is_url():
                 causes.send_code(self.stream, causes.Known())
-            report = hint and self.is_for_pytest and not made.excinfo and made.get_result()
-            if report and report.failed and hasattr(report.longrepr, "addsection"):
-                report.longrepr.addsection("mesh", hint.lstrip("; "))  # pytest shows only the start of a message
             note = self.causes.is_given and self.causes.note_line_ends(excinfo[1])
             if note:
                 self.stream.send(r.WARNED, "", "Note", r.cut(note, r.MESSAGE_MAX), "", 0)
@@ -762,6 +758,8 @@ class Recorder:
             is_assertion = message.startswith(("assert", "AssertionError"))
             first, newline, rest = (message, "", "") if is_assertion else message.partition("\n")
             message = first + self.missing[report.nodeid, report.when] + newline + rest
+            if self.ending.journal:
+                self.ending.journal.add_advice(report.nodeid, self.missing[report.nodeid, report.when].lstrip("; "))
         if causes.adviser:
             causes.adviser.read_report(report, message, text)
         cut = r.cut

@@ -1,8 +1,8 @@
 """Reads and merges the journals that the pytest processes on the mesh return.
 
 A journal (runner/harness/journal.py) has the facts that the results lack: recorded properties, counts of warnings,
-files that the tests wrote, the summaries of plugins, `workeroutput` in the style of pytest-xdist, and a call of
-pytest.exit().
+advice on failures, files that the tests wrote, the summaries of plugins, `workeroutput` in the style of pytest-xdist,
+and a call of pytest.exit().
 """
 
 from __future__ import annotations
@@ -19,6 +19,7 @@ from testmesh.plugin.mode import join_names
 from testmesh.plugin.verdict import Fault, Record
 
 WARNINGS_MAX = 10_000_000  # for one test; pytest would need gigabytes to record more
+ADVICE_MAX = 10  # different texts in the notes
 DROPPED_WARNING = {"category": "Warning", "message": "the mesh keeps only the first warnings of a module",
                    "path": "", "line": 0}
 
@@ -56,6 +57,7 @@ class Journal(NamedTuple):
     checks: dict[str, str | None]
     output: WorkerOutput | None
     exit: Exit | None
+    advice: dict[str, str]
 
 
 def parse(text: bytes) -> Journal | None:
@@ -70,7 +72,8 @@ def parse(text: bytes) -> Journal | None:
                           {name: text if text is None else str(text)
                            for name, text in fields.get("checks", {}).items()},
                           parse_output(*fields["worker"]) if "worker" in fields else None,
-                          parse_exit(*fields["exit"]) if "exit" in fields else None)
+                          parse_exit(*fields["exit"]) if "exit" in fields else None,
+                          {test: str(text) for test, text in fields.get("advice", {}).items()})
     except (ValueError, TypeError, AttributeError, OverflowError, RecursionError):
         return None
     return journal if all(0 <= count <= WARNINGS_MAX for count in journal.warnings.values()) else None
@@ -87,8 +90,9 @@ class Journals:
     def __init__(self, layout: Layout) -> None:
         self.layout = layout
         self.begin = time.time()
-        self.properties: dict[str, list[list[str]]] = {}  # by the test's local id, as is `warnings`
+        self.properties: dict[str, list[list[str]]] = {}  # by the test's local id, as are the next two
         self.warnings: dict[str, int] = {}
+        self.advice: dict[str, str] = {}
         self.written: set[str] = set()
         self.can_replay = False
         # The closing summary of each plugin, or None if every process skipped that plugin's checks at the session's
@@ -103,6 +107,7 @@ class Journals:
         for journal in filter(None, journals):
             self.properties.update((local_id(name), pairs) for name, pairs in journal.properties.items())
             self.warnings.update((local_id(name), count) for name, count in journal.warnings.items())
+            self.advice.update((local_id(name), text) for name, text in journal.advice.items())
             self.written.update(journal.written)
             self.can_replay = self.can_replay or journal.can_replay
             self.checks.update((name, text) for name, text in journal.checks.items() if self.checks.get(name) is None)
@@ -118,6 +123,13 @@ class Journals:
     def fill_warnings(self, test: str, kept: list[Record]) -> list[Record]:
         """Adds a substitute for each warning that the node dropped, so that --max-warnings counts it."""
         return kept + [{**DROPPED_WARNING, "test": test}] * (self.warnings.get(test, 0) - len(kept))
+
+    def note_advice(self, failed: set[str]) -> list[str]:
+        """Returns a note for each piece of advice on the `failed` tests."""
+        tests: dict[str, list[str]] = {}
+        for name in sorted(failed & self.advice.keys()):
+            tests.setdefault(self.advice[name], []).append(name)
+        return [f"{join_names(names)}: {text}" for text, names in tests.items()][:ADVICE_MAX]
 
     def note_written_files(self) -> list[str]:
         """Returns a note on the files that the tests wrote on the mesh. Call it last, so that it omits the files that

@@ -194,6 +194,7 @@ class Remote:
         """The notes that depend on the finished report, whose `outcomes` are given by test."""
         outcomes = outcomes | dict.fromkeys(self.journals.exits, "failed")
         notes = self.early.list_retractions(self.results.tests, outcomes) + self.journals.note_written_files()
+        notes += self.journals.note_advice(self.reported)
         if self.reported and (self.early.was_divided or verdict.was_divided(self.results.document)):
             notes.append("the suite was divided among processes; if a test needs the tests before it, "
                          "use --mesh-dist=no")

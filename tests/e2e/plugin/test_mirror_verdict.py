@@ -196,12 +196,12 @@ def test_a_missing_package_must_be_installed_here(suite: Suite) -> None:
 
 
 @pytest.mark.parametrize("mode", ["mirror", "detect"])
-def test_advice_follows_the_traceback(suite: Suite, mode: str) -> None:
+def test_advice_follows_the_report(suite: Suite, mode: str) -> None:
     """pytest cuts the message in its summary, and the last failure of a run has no early line."""
     suite.write(test_a="def test_url(): os.environ['SHOP_URL']\ndef test_sum(): assert 1 + 1 == 3\n")
     done = suite.caller.run(suite.folder, f"--mesh={suite.node.address}", f"--mesh-mode={mode}", **suite.variables)
-    sections = re.findall(r"^-+ mesh -+\n(.*?):", done.stdout, re.M)
-    assert sections == ["the environment variable SHOP_URL is not set"], done.stdout + done.stderr
+    notes = re.findall(r"^mesh: (test_a\S+): (.*?):", done.stdout, re.M)
+    assert notes == [("test_a.py::test_url", "the environment variable SHOP_URL is not set")], done.stdout + done.stderr
 
 
 def test_a_path_after_the_address_of_a_node(suite: Suite) -> None:

@@ -47,9 +47,10 @@ def test_damage_raises_nothing_but_a_usage_error() -> None:
 def test_a_randomly_damaged_journal_is_refused_or_has_the_right_types() -> None:
     whole = json.dumps({"properties": {"t": [["a", "b"]]}, "warnings": {"t": 2}, "written": ["x"], "replay": FIELDS,
                         "checks": {"c": None}, "worker": [{}, {"k": {"$set": [1]}}, 3],
-                        "exit": ["t", "enough", 7, False]})
+                        "exit": ["t", "enough", 7, False], "advice": {"t": "set it"}})
     assert journals.parse(whole.encode()) == ({"t": [["a", "b"]]}, {"t": 2}, ["x"], True, {"c": None},
-                                              ({}, {"k": {"$set": [1]}}, 3), ("t", "enough", 7, False))
+                                              ({}, {"k": {"$set": [1]}}, 3), ("t", "enough", 7, False),
+                                              {"t": "set it"})
     dice, accepted = random.Random(1), 0
     for _ in range(20000):
         start = dice.randrange(len(whole))
