@@ -34,7 +34,7 @@ static void a_frame_may_be_large_but_not_larger(void **unused)
     start(&a, 1);
     start(&b, 2);
     owned_mem uint8_t *big = mem_new(LINK_BODY_MAX + 1);
-    rand_system(big, LINK_BODY_MAX);
+    rand_system(big + 4, LINK_BODY_MAX - 4); /* begins with the number 0: see say() */
     assert_int_equal(net_send_frame(a.net, b.id, &b.addr, big, LINK_BODY_MAX + 1), ERR_TOO_LARGE);
     assert_int_equal(net_send_frame(a.net, b.id, &b.addr, big, LINK_BODY_MAX), 0);
     assert_int_equal(say(&a, &b, 1, 4), 0);
