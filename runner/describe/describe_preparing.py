@@ -20,10 +20,10 @@ PREPARES_NOTHING = re.compile(r"(?i)(?<![a-z])(\w{0,9}(lint|check)s?|format|fmt|
                               r"|version|install|deps|wait|clean|compileall|py_compile|setup\.py|manage\.py)(?![a-z])")
 OTHER_TOOL = re.compile(r"sudo|apt.*|brew|git|docker.*|np[mx]|p?npm|yarn|curl|wget|ls|rm|mv|find|pip.*|uvx?|poetry|pdm"
                         r"|hatch|conda|\w*mamba|pyenv|ensurepip|venv|ruff|flake8|black|isort|mypy|pyright|bandit"
-                        r"|pycodestyle|pre-commit")
+                        r"|pycodestyle|pre-commit|\S+:\S+")  # the last is a script of hatch
 # A value may be a secret: that of an option with such a name, and that of an assignment unless it says where code is.
 VALUE = re.compile(r"(?<!\S)([A-Z_]\w*(?<!PATH)(?<!_APP)(?<!_MODULE)="
-                   r"""|--[\w-]*(?:token|secret|pass(?:word)?|key)(?:=| +))("[^"]*"|'[^']*'|\S)+""")
+                   r"""|--[\w-]*(?i:token|secret|pass(?:w(?:or)?d)?|key)(?:=| +(?!--)))("[^"]*"|'[^']*'|\S)+""")
 
 
 class JobSteps(str):

@@ -207,6 +207,8 @@ def list_advice(root: Path, *steps: Any, **keys: Any) -> list[str]:
     ("python - <<E\ncreate()\nE\npython -m shop.seed", "python -m shop.seed"),
     ("python seed.py --password a --token=b --api-key 'c d' --keys 3",
      "python seed.py --password … --token=… --api-key … --keys 3"),
+    ("python seed.py --db-passwd a --SECRET b --no-password --host c",
+     "python seed.py --db-passwd … --SECRET … --no-password --host c"),
     ("python server.py &\npython seed.py", "python seed.py")])
 def test_preparing_commands_that_do_not_run_are_named(tmp_path: Path, step: Any, line: str) -> None:
     [note] = list_advice(tmp_path, step)
@@ -220,7 +222,7 @@ def test_other_commands_that_do_not_run_are_not_named(tmp_path: Path) -> None:
         "./scripts/check_style.sh\nalembic check\npython -m compileall .\npython setup.py sdist\npython --version",
         "pg_isready -d db\n./wait-for-it.sh db:5432\ndocker compose up -d db\ngit submodule update --init\nls db",
         "python manage.py migrate\npoetry config virtualenvs.create false\ncurl -s x/get.py | python -\nrm -r db",
-        "python -m ensurepip --upgrade\npyenv init -\nhatch env create\nmamba env create -f e.yml",
+        "python -m ensurepip --upgrade\npyenv init -\nhatch env create\nhatch run db:migrate\nmamba env create -f e.yml",
         "echo ${{ secrets.A }} > db/init.sql", {"if": "failure()", "run": "python seed.py"})
 
 
