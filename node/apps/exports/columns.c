@@ -23,6 +23,7 @@
 #define TITLES_MAX       1024 /* columns whose titles are looked up */
 #define NUMBER_BYTES_MIN 4
 #define MOODLE_WORDS_MIN 5 /* bytes before a participant's number; "up2026" is a login */
+#define CANVAS_ID_MIN    4 /* digits; the number in "Quiz (100)" may be a maximum */
 
 /* ---- words ----------------------------------------------------------------------------------- */
 
@@ -47,14 +48,6 @@ size_t columns_titled(const struct sheet *sheet, const char *titles)
         if (is_one_of(title_of(sheet, c), titles))
             return c;
     return SHEET_NONE;
-}
-
-static bool has_titled_mark(const struct sheet *sheet)
-{
-    for (size_t c = 0; c < sheet_columns(sheet) && c < TITLES_MAX; c++)
-        if (title_read(title_of(sheet, c)) == TITLE_MARK)
-            return true;
-    return false;
 }
 
 bool columns_is_unmarked(const char *text)
@@ -322,7 +315,7 @@ static bool take_maximum(struct columns *self, const struct sheet *sheet, size_t
 }
 
 /* Finds the columns of the mark and its maximum by their English titles. Otherwise searches from
- * the right, because profile fields on the left may be numbers too. */
+ * the right, because profile fields on the left may be numbers too. So may a class. */
 static void find_maximum(struct columns *self, const struct sheet *sheet, bool has_participants)
 {
     if (take_maximum(self, sheet, sheet_find_title(sheet, "Grade"),
@@ -331,7 +324,8 @@ static void find_maximum(struct columns *self, const struct sheet *sheet, bool h
     /* Without titles, one odd cell is only evident among three rows or more. */
     size_t odd_max = has_participants && sheet->row_count > sheet->head + 3;
     for (size_t c = searched_columns(sheet); c-- > self->id + 2;)
-        if (is_true_for_all_students(self, sheet, c - 1, is_mark, NULL) &&
+        if (!title_is_class(title_of(sheet, c)) &&
+            is_true_for_all_students(self, sheet, c - 1, is_mark, NULL) &&
             take_maximum(self, sheet, c - 1, c, odd_max))
             return;
 }
@@ -372,11 +366,8 @@ static int find_moodle(struct columns *self, const struct sheet *sheet, struct e
     find_maximum(&found, sheet, title_is_participant(id));
     if (found.maximum == SHEET_NONE && is_moodle && refuse_scale(&found, sheet, err))
         return err->code;
-    /* An instructor's own table may have logins, and a class whose number is in every row. */
-    if (!title_is_participant(id) &&
-        (found.maximum == SHEET_NONE || title_is_class(title_of(sheet, found.maximum)) ||
-         (has_titled_mark(sheet) && title_read(title_of(sheet, found.mark)) != TITLE_MARK &&
-          !strcasestr(title_of(sheet, found.maximum), "max"))))
+    found.may_be_own = !title_is_participant(id);
+    if (found.maximum == SHEET_NONE && found.may_be_own)
         return 0;
     *self = found;
     self->platform = is_moodle ? PLATFORM_MOODLE : PLATFORM_NONE;
@@ -420,11 +411,12 @@ static struct assignment read_title(const struct columns *self, const char *titl
         if (isdigit((unsigned char)*points))
             return make_assignment(PLATFORM_BLACKBOARD, title, end, points);
     }
-    for (end = title; self->section != SHEET_NONE && *end; end++) {
+    for (end = title; self->platform == PLATFORM_CANVAS && *end; end++) {
         size_t bracket = *end == '(' ? 1 : str_starts_with(end, "（") ? strlen("（") : 0;
         size_t digits = bracket ? strspn(end + bracket, DIGITS) : 0;
         if (digits > 0 && is_one_of(end + bracket + digits, ")|）|"))
-            return make_assignment(PLATFORM_CANVAS, title, end, "");
+            return make_assignment(digits < CANVAS_ID_MIN ? PLATFORM_NONE : PLATFORM_CANVAS, title,
+                                   end, "");
     }
     return (struct assignment){0};
 }
@@ -451,14 +443,14 @@ static void find_canvas(struct columns *self, const struct sheet *sheet)
     self->platform = PLATFORM_CANVAS;
     self->id = id;
     self->name = name;
-    self->section = u64_max(section, u64_max(id, name));
-    /* An instructor's own table may have these three titles too, and "Quiz (30)" beside "Grade". */
+    /* An instructor's own table may have these three titles too. */
     size_t last;
-    bool is_export =
-        (count_assignments(self, sheet, &last) > 0 && !has_titled_mark(sheet)) ||
+    if ((count_assignments(self, sheet, &last) > 0 &&
+         read_title(self, title_of(sheet, last)).platform == PLATFORM_CANVAS) ||
         columns_titled(sheet, "SIS User ID|SIS Login ID|") != SHEET_NONE ||
-        (sheet->head + 1 < sheet->row_count && !columns_is_student(self, sheet, sheet->head + 1));
-    self->section = is_export ? self->section : SHEET_NONE;
+        (sheet->head + 1 < sheet->row_count && !columns_is_student(self, sheet, sheet->head + 1)))
+        self->section = u64_max(section, u64_max(id, name));
+    self->may_be_own = self->section == SHEET_NONE;
 }
 
 /* The maximum is in the title, or in a row above the students as with Canvas. */
@@ -660,26 +652,45 @@ int columns_find_students(struct columns *out, const struct sheet *sheet, struct
     return 0;
 }
 
-/* Takes the only column with a title such as "Grade", unless the table's maximum is unclear. */
-static int find_titled_mark(struct columns *self, const struct sheet *sheet, struct err *err)
+/* Returns the only column with a title such as "Grade", or SHEET_NONE. */
+static size_t find_titled_mark(const struct sheet *sheet)
 {
-    size_t found = SHEET_NONE, count = 0, odd, maximum = sheet_find_title(sheet, "Maximum grade");
+    size_t found = SHEET_NONE, count = 0;
     for (size_t c = 0; c < sheet_columns(sheet) && c < TITLES_MAX; c++) {
         if (title_read(title_of(sheet, c)) == TITLE_MARK) {
             found = c;
             count++;
         }
     }
-    uint32_t out_of = find_usual_maximum(self, sheet, maximum, &odd);
-    if (count != 1)
+    return count == 1 ? found : SHEET_NONE;
+}
+
+static bool is_unmarked(const char *text, void *arg)
+{
+    (void)arg;
+    return columns_is_unmarked(text);
+}
+
+/* Takes the column `titled` unless another one was found. In an instructor's own table that other
+ * one is a guess, which may not overwrite anything. */
+static int take_titled_mark(struct columns *self, const struct sheet *sheet, size_t titled,
+                            struct err *err)
+{
+    if (self->may_be_own && self->mark != SHEET_NONE && self->mark != titled &&
+        !is_true_for_all_students(self, sheet, self->mark, is_unmarked, NULL))
+        return err_refuse(err, ERR_UNPROCESSABLE, "worksheet-column",
+                          "the marks could go into \"%.150s\" or \"%.150s\"",
+                          title_of(sheet, self->mark), title_of(sheet, titled));
+    if (self->mark != SHEET_NONE)
         return 0;
-    if (maximum != SHEET_NONE && out_of == 0)
+    size_t odd;
+    self->mark = titled;
+    self->maximum = sheet_find_title(sheet, "Maximum grade");
+    self->out_of = find_usual_maximum(self, sheet, self->maximum, &odd);
+    if (self->maximum != SHEET_NONE && self->out_of == 0)
         return err_refuse(err, ERR_UNPROCESSABLE, "worksheet-column",
                           "the column \"%s\" has no number that most rows share",
-                          title_of(sheet, maximum));
-    self->mark = found;
-    self->maximum = maximum;
-    self->out_of = out_of;
+                          title_of(sheet, self->maximum));
     return 0;
 }
 
@@ -689,12 +700,20 @@ int columns_find(struct columns *out, const struct sheet *sheet, const char *wan
     if (columns_find_students(out, sheet, err))
         return err->code;
     size_t last = SHEET_NONE, assignments = count_assignments(out, sheet, &last);
+    size_t titled = find_titled_mark(sheet);
     if (assignments == 1)
         out->mark = last;
-    if (assignments == 0 && out->mark == SHEET_NONE && !wanted && find_titled_mark(out, sheet, err))
+    if (assignments <= 1 && titled != SHEET_NONE && !wanted &&
+        take_titled_mark(out, sheet, titled, err))
         return err->code;
     if (wanted && find_wanted(out, sheet, wanted, err))
         return err->code;
+    /* A guessed maximum is that of the column before it. */
+    if (out->may_be_own && out->mark == titled && out->maximum < titled &&
+        out->maximum != sheet_find_title(sheet, "Maximum grade")) {
+        out->maximum = SHEET_NONE;
+        out->out_of = 0;
+    }
     if (out->mark == SHEET_NONE)
         return refuse_column(out, sheet,
                              assignments > 0 ? "several assignments could take the marks"

@@ -30,6 +30,7 @@ struct columns {
     size_t section;  /* the last of the students' columns, in a file that Canvas exported */
     uint32_t out_of; /* the maximum mark in hundredths; 0: the table does not say */
     char point;      /* the decimal separator */
+    bool may_be_own; /* it has a platform's form, but an instructor may have made it */
 };
 
 /* Finds the columns. `wanted`: the title of the marks' column, or whole words of it; with NULL the

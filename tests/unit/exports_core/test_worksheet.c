@@ -279,11 +279,52 @@ static void other_columns_do_not_displace_the_one_for_grades(void **unused)
     changes("Login,Name,Grade,Class\nstudent1,Ana,{>10.00},4\n", &ana, 1, 0);
     changes("Login,Name,Grade,Out of\nS1001,Ana,{>2.00},4\n", &ana, 1, 0);
     changes("Login,Name,Nota,Cotação\nS1001,Ana,{>2.00},4\n", &ana, 1, 0);
-    changes("Login,Name,Register No,Room,Grade\nS1001,Ana,7,4,{>10.00}\n", &ana, 1, 0);
-    changes("Student,ID,Section,Quiz (30),Grade\nAna,5,A,25,{>10.00}\n", &ana, 1, 0);
-    changes("Student,ID,Section,平时（30）,Grade\nAna,5,A,25,{>10.00}\n", &ana, 1, 0);
+    changes("Login,Name,Grade,Max,Year\nS1001,Ana,{>2.00},4,2\n", &ana, 1, 0);
     refuses("Login,Name,Register No,Class,Lab\nS1001,Ana,7,4E1,\n", "worksheet-column",
             "no column");
+}
+
+static void a_column_for_grades_does_not_displace_an_empty_one(void **unused)
+{
+    (void)unused;
+    struct summary_project ana = project("Ana", "");
+    changes("Login,Name,Points,Out of,Grade\nS1001,Ana,{>25.00},50,\n", &ana, 1, 0);
+    changes("Login,Name,Score,Points,Out of\nS1001,Ana,71,{>5.00},10\n", &ana, 1, 0);
+    changes("Login,Nome,Pontos,Máximo,Nota\nS1001,Ana,{>25.00},50,\n", &ana, 1, 0);
+    changes("Student,ID,Section,Lab 3 (20),Grade\nAna,5,A,{>10.00},B\n", &ana, 1, 0);
+    changes("Student,ID,Section,Lab (5512),Grade\nAna,5,A,{3>10.00},B\n", &ana, 1, 0);
+}
+
+static void the_user_chooses_between_marks_and_a_column_for_grades(void **unused)
+{
+    (void)unused;
+    struct summary_project ana = project("Ana", "");
+    refuses("Login,Name,Register No,Room,Grade\nS1001,Ana,7,4,\n", "worksheet-column",
+            "\"Register No\" or \"Grade\"");
+    refuses("Student,ID,Section,Quiz (30),Grade\nAna,5,A,25,\n", "worksheet-column",
+            "\"Quiz (30)\" or \"Grade\"");
+    asked.column = "Grade";
+    changes("Login,Name,Register No,Room,Grade\nS1001,Ana,7,4,{>10.00}\n", &ana, 1, 0);
+    changes("Student,ID,Section,平时（30）,Grade\nAna,5,A,25,{>10.00}\n", &ana, 1, 0);
+    asked.column = "Points";
+    changes("Login,Name,Points,Out of,Grade\nS1001,Ana,{7>25.00},50,\n", &ana, 1, 0);
+}
+
+static bool is_from_canvas(const char *table)
+{
+    owned_sheet sheet = {0};
+    struct columns columns;
+    assert_int_equal(sheet_read(&sheet, table, strlen(table), &err), 0);
+    assert_int_equal(columns_find_students(&columns, &sheet, &err), 0);
+    return columns.section != SHEET_NONE;
+}
+
+static void a_maximum_in_brackets_is_no_sign_of_canvas(void **unused)
+{
+    (void)unused;
+    assert_false(is_from_canvas("Student,ID,Section,Quiz (100),Lab 3\nAna,5,A,25,\n"));
+    assert_true(is_from_canvas("Student,ID,Section,Quiz (5512),Lab 3\nAna,5,A,25,\n"));
+    assert_true(is_from_canvas("Student,ID,Section,Quiz (7)\nPoints Possible,,,10\nAna,5,A,\n"));
 }
 
 static void an_odd_maximum_is_named_and_ignored(void **unused)
@@ -437,6 +478,9 @@ int main(void)
         CASE(a_worksheet_may_have_been_edited),
         CASE(the_only_column_of_grades_needs_no_option),
         CASE(other_columns_do_not_displace_the_one_for_grades),
+        CASE(a_column_for_grades_does_not_displace_an_empty_one),
+        CASE(the_user_chooses_between_marks_and_a_column_for_grades),
+        CASE(a_maximum_in_brackets_is_no_sign_of_canvas),
         CASE(an_odd_maximum_is_named_and_ignored),
         CASE(extra_credit_is_capped),
         CASE(a_moodle_scale_is_refused),
