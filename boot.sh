@@ -32,7 +32,7 @@ pythons=${XDG_DATA_HOME:-${HOME:-$state}/.local/share}/testmesh-pythons
 columns=100   # the width of the output
 no_sandbox='' # the cause and the remedy
 jobs=${TESTMESH_JOBS:-$(nproc 2>/dev/null || echo 2)}
-# Of tests and checks. Debian's is built with optimisations that a version manager's usually lacks.
+# Checks the sandbox and builds packages, which must not depend on a version manager.
 python=python3
 [[ ! -f /etc/debian_version ]] || python=/usr/bin/python3
 
@@ -759,8 +759,8 @@ verb_test() {
         install_optional deps/debian-full.txt
         install_from_conda deps/conda-full.txt
     fi
-    [[ " $* " != *' --full '* ]] || python=python3
-    "$python" tests/run.py --build "$@" </dev/null
+    # The program has byte code only for the python3 that built it, so tests with another Python are slower.
+    python3 tests/run.py --build "$@" </dev/null
 }
 
 # Files that were added after data format 1 keep the rules; clang-tidy reads how each file is compiled.
@@ -771,7 +771,7 @@ verb_lint() {
         tail -n 20 "$state/lint.log" >&2
         die "the debug build cannot be configured; the full output is in $state/lint.log"
     }
-    "$python" tests/lint.py "$@" </dev/null
+    python3 tests/lint.py "$@" </dev/null
 }
 
 # build_wheels TOOLS: one with the program and its libraries, and one with only the pytest plugin.

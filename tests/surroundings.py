@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 import os
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -12,9 +11,7 @@ ROOM_BYTES = 6 << 30  # for the files of the tests that run at a time, and for t
 
 
 def put_python_first() -> None:
-    """Makes this interpreter the `python3` of nodes and programs. The one that had the name, often a version manager's,
-    is left for the tests of two Pythons."""
-    os.environ["TESTMESH_TEST_OTHER_PYTHON"] = shutil.which("python3") or sys.executable
+    """Makes this interpreter the `python3` of nodes and programs, which then start no version manager's script."""
     os.environ["PATH"] = os.path.dirname(os.path.realpath(sys.executable)) + os.pathsep + os.environ.get("PATH", "")
 
 

@@ -1,6 +1,5 @@
 """The interpreters that a node is given or finds: each alone, and the choice between them."""
 
-import glob
 import os
 import re
 import shutil
@@ -9,11 +8,12 @@ import subprocess
 import pytest
 import zips
 from node import PROGRAM, Node, environment
+from pythons import find_python
 
 pytestmark = pytest.mark.ci
 
 SYSTEM = "/usr/bin/python3"
-OTHER = os.environ.get("TESTMESH_TEST_OTHER_PYTHON") or shutil.which("python3")
+OTHER = shutil.which("python3")
 
 
 def facts_of(python):
@@ -67,8 +67,11 @@ def test_one_python(tmp_path, which):
 
 def test_the_command_of_a_version_manager(tmp_path):
     """It may be a shell script: what it starts is what counts."""
-    _, managed, _ = both()
-    with Node(tmp_path, "--python", OTHER) as node:
+    _, managed, path = both()
+    command = tmp_path / "python3"
+    command.write_text(f'#!/bin/sh\nexec {path} "$@"\n')
+    command.chmod(0o755)
+    with Node(tmp_path, "--python", str(command)) as node:
         check_passed(node.wait_done(node.submit(zips.of_files(saying("any", managed)))), "any")
 
 
@@ -90,15 +93,14 @@ def test_requires_python_chooses(tmp_path):
 def test_the_python_that_a_project_names_is_a_wish(tmp_path):
     """Where its packages can be had for the node's first one only, that is used."""
     _, first, path = both()
-    manager = os.path.dirname(os.path.dirname(os.path.dirname(path)))
-    older = sorted(glob.glob(os.path.join(manager, "3.[89].*", "bin", "python3")))
+    older = find_python(9)
     if not older or int(first.split(".")[1]) < 11:
-        pytest.skip("there is no Python 3.8 or 3.9 beside a newer one here")
-    older_version = facts_of(older[0])[0]
+        pytest.skip("there is no Python 3.9 beside a newer one here")
+    older_version = facts_of(older)[0]
     named = f"python-{older_version}\n"
     files = {**saying("lucky", older_version), **saying("unlucky", first), "lucky/runtime.txt": named,
              "unlucky/runtime.txt": named, "unlucky/requirements.txt": "networkx==3.5\n"}  # for 3.11 and newer
-    with Node(tmp_path, "--python", path, "--python", older[0]) as node:
+    with Node(tmp_path, "--python", path, "--python", older) as node:
         document = node.wait_done(node.submit(zips.of_files(files)))
         check_passed(document, "lucky", "unlucky")
         assert document["projects"]["lucky"]["notes"] == []

@@ -840,9 +840,6 @@ static void each_python_has_its_own(void **unused)
 {
     (void)unused;
     static const char *pythons[] = {"python3", "/usr/bin/python3"};
-    const char *other = getenv("TESTMESH_TEST_OTHER_PYTHON");
-    if (other != NULL)
-        pythons[0] = other;
     struct env_config config = config_for("pythons", ENV_INSTALLER_AUTO);
     config.pythons = pythons;
     config.python_count = 2;

@@ -1,12 +1,11 @@
-"""A traceback through the harness causes no warning, which `-W error` would turn into an internal error of pytest."""
-import os
+"""A traceback through the harness causes no warning, which `-W error` would turn into an internal error of pytest.
+Python warns from 3.15 on."""
 import subprocess
 import sys
 from pathlib import Path
 
 from node import ROOT
 
-PYTHON = os.environ.get("TESTMESH_TEST_OTHER_PYTHON", sys.executable)  # Python warns from 3.15 on
 SERVER = """
 import traceback
 def main():
@@ -22,5 +21,6 @@ def test_a_traceback_through_the_loader_and_its_modules(tmp_path: Path) -> None:
              "broken.py": "1 / 0\n", "codes": ""}
     for name, text in files.items():
         (tmp_path / name).write_text(text)
-    done = subprocess.run([PYTHON, "-W", "error", tmp_path / "loader.py"], capture_output=True, text=True, check=False)
+    done = subprocess.run([sys.executable, "-W", "error", tmp_path / "loader.py"], capture_output=True, text=True,
+                          check=False)
     assert done.returncode == 0 and "1 / 0" in done.stderr and "Warning" not in done.stderr, done.stderr
