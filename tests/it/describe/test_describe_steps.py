@@ -222,8 +222,8 @@ def test_other_commands_that_do_not_run_are_not_named(tmp_path: Path) -> None:
         "./scripts/check_style.sh\nalembic check\npython -m compileall .\npython setup.py sdist\npython --version",
         "pg_isready -d db\n./wait-for-it.sh db:5432\ndocker compose up -d db\ngit submodule update --init\nls db",
         "python manage.py migrate\npoetry config virtualenvs.create false\ncurl -s x/get.py | python -\nrm -r db",
-        "python -m ensurepip --upgrade\npyenv init -\nhatch env create\nhatch run db:migrate\nmamba env create -f e.yml",
-        "echo ${{ secrets.A }} > db/init.sql", {"if": "failure()", "run": "python seed.py"})
+        "python -m ensurepip --upgrade\npyenv init -\nhatch env create\nmamba env create -f e.yml",
+        "hatch run db:migrate", "echo ${{ secrets.A }} > db/init.sql", {"if": "failure()", "run": "python seed.py"})
 
 
 @pytest.mark.parametrize("steps, keys, end", [
