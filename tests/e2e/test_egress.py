@@ -210,6 +210,7 @@ def test_the_operators_proxy_is_gone_through(index, tmp_path):
     assert direct.asked
 
 
+@pytest.mark.soak
 def test_a_silent_peer_costs_nobody_else_anything(index, tmp_path):
     """A build that holds connections open and says nothing; the node answers meanwhile."""
     check_uv()

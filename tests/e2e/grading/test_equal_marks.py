@@ -78,6 +78,7 @@ def test_the_instructors_list_may_include_the_students(desk: Desk) -> None:
     assert "cannot include a file above" in desk.type("run class --tests tests") and desk.marks == [None, None]
 
 
+@pytest.mark.soak
 def test_a_dropped_line_leaves_its_extras_and_frees_the_plugins(desk: Desk) -> None:
     desk.write({"fixed/requirements.txt": "pytest\nurllib3\n", "class/piet/plot.py": "import socks\n" + GOOD,
                 "class/nora/requirements-dev.txt": "pytest==7.4.4\npytest-asyncio==0.23.2 ; os_name == 'posix'\n",

@@ -50,6 +50,7 @@ def test_a_pair_of_files_that_is_gone(desk: Desk) -> None:
     assert "nowhere else: 2.in;" in desk.type("rerun ID --tests less")
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("first, second, place", [("tests", "fixed", "tests/"), ("fixed", "tests", ""),
                                                   ("tests", "unit_tests", "tests/")])
 def test_new_tests_take_the_earlier_place(desk: Desk, first: str, second: str, place: str) -> None:

@@ -55,6 +55,7 @@ def test_the_client_gives_marks_only_on_trust(node: Node, tmp_path: Path, tests:
         assert words in str(given["warnings"])
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("tests, place", [
     ({"test_a.py": TESTS, "test_b.py": TESTS, "conftest.py": "import yaml\n"}, "conftest.py, line 1"),
     ({"test_a.py": TESTS, "test_b.py": "import aid\ndef test_b(): aid.read()\n",

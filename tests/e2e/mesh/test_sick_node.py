@@ -83,6 +83,7 @@ def test_a_full_node_with_a_damaged_pytest_costs_no_mark(tmp_path: Path) -> None
         assert [logged(node, "self_check_failed") for node in mesh.nodes] == [1, 0, 0]
 
 
+@pytest.mark.soak
 def test_damage_soon_after_a_passed_check_is_found(tmp_path: Path) -> None:
     with Node(tmp_path, is_warm=True) as node:
         assert run(node, {**PASSING, "p/conftest.py": "import absent\n"})["projects"]["p"]["nota"] == 0

@@ -86,7 +86,7 @@ def passed(reports: list[Report]) -> set[str]:
 
 
 @pytest.mark.parametrize("mode, seed", [*(("detect", seed) for seed in SEEDS[:5]),
-                                        *(("detect", seed) for seed in SEEDS[5 if FULL or CHOSEN else 20:]),
+                                        *(("detect", seed) for seed in SEEDS[5 if FULL or CHOSEN else 25:]),
                                         *(("mirror", seed) for seed in (SEEDS if FULL or CHOSEN else RARE[:2])),
                                         *(() if CHOSEN else ONCE_WRONG)])
 def test_a_suite_is_judged_as_pytest_judges_it(node, tmp_path, mode, seed):
@@ -278,7 +278,7 @@ def test_groups_across_modules_end_as_with_pytest(node: Node, xdist_lender: Call
     assert any(moves) or ", 0 here" in meshed.stdout, told
 
 
-@pytest.mark.parametrize("seed", SEEDS if FULL or CHOSEN else SEEDS[20:])
+@pytest.mark.parametrize("seed", SEEDS if FULL or CHOSEN else SEEDS[25:])
 def test_a_short_suite_is_judged_as_pytest_judges_it(node: Node, xdist_caller: Caller, tmp_path: pathlib.Path,
                                                      seed: int) -> None:
     """Its tests depend on their order and on each other's imports, and no option keeps it together."""

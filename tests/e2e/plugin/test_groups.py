@@ -57,6 +57,7 @@ def test_linked_modules_have_a_process_of_their_own(node: Node, caller: Caller, 
     assert ("does not know their tests: books, loans" in done.stdout) == (mode == "detect"), done.stdout
 
 
+@pytest.mark.soak
 def test_a_groups_process_does_not_judge_the_coverage(node: Node, caller: Caller, tmp_path: Path) -> None:
     done = caller.run(write(tmp_path, SUITE), f"--mesh={node.address}", "--cov=.", "--cov-fail-under=100")
     assert done.returncode == 0 and "= 4 passed in" in done.stdout, done.stdout
@@ -94,6 +95,7 @@ HIDDEN_GROUPS = {
 }
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("case", HIDDEN_GROUPS)
 def test_a_hidden_group_needs_one_process_in_detect_mode(node: Node, caller: Caller, tmp_path: Path, case: str) -> None:
     named, files = HIDDEN_GROUPS[case]

@@ -119,6 +119,7 @@ def url(request):
 """}
 
 
+@pytest.mark.soak
 def test_plugins_see_a_controller(make: Make) -> None:
     project = make(CONTROLLED)
     assert "2 passed" in project.run("-n2") and project.workers() == {"load-2": "gw0"}
@@ -198,6 +199,7 @@ def test_3(): open("prices.csv").close(); note(__name__); assert seen == [1, 2]
     assert project.workers() == {"c": "gw0"} and "3 here, 2 refused" in text, text
 
 
+@pytest.mark.soak
 def test_later_workers_share_no_temporary_folder_with_the_first(make: Make) -> None:
     """The fixture follows the recipe in the manual of pytest-xdist for data that one worker makes for all."""
     test = "@local\ndef test_it(model): note(__name__); assert model.exists()\n"
@@ -214,6 +216,7 @@ def model(tmp_path_factory):
     assert len({pid for *_, pid in project.lines()}) == 2
 
 
+@pytest.mark.soak
 def test_ids_may_differ_between_processes(make: Make) -> None:
     project = make({"test_a.py": MARKED + """
 @pytest.mark.parametrize("word", set("abcdefgh"))
@@ -333,6 +336,7 @@ def test_long(server): note("long"); time.sleep(100)
     project.assert_no_process_left()
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("words, files, reason", [
     ("", {}, "-n asks for no workers"), ("-p no:xdist", {}, "pytest-xdist is not installed here"),
     ("-n2 --mesh-dist=no", {}, "dist is no"), ("-n2", {"testmesh.ini": "[testmesh]\ndist = no\n"}, "dist is no"),

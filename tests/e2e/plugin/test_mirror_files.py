@@ -74,6 +74,7 @@ def compile_library(path: Path, source: str, *words: str) -> None:
                    check=True)
 
 
+@pytest.mark.soak
 def test_an_ignored_library_is_sent_and_listed_once(node, caller, tmp_path):
     project = check_out(tmp_path / "project", {**ARITH, ".gitignore": "*.so\nout/\n", "conftest.py": "import arith\n"})
     compile_library(project / "libfast.so", "int twice(int x) { return x + 2; }")

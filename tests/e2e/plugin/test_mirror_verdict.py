@@ -111,6 +111,7 @@ def test_a_failure_with_a_sign_stops_nothing(suite: Suite, dist: str) -> None:
     assert ", 0 here" in suite.run("1 failed, 1 passed")
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("name, value, here", [("TERM", "dumb", 0), ("TERM", "none-such", 1), ("SHELL", "/bin/sh", 0),
                                                ("SHELL", "/opt/none/fish", 1), ("NO_COLOR", "1", 0)])
 def test_the_terminal_is_forwarded(suite: Suite, name: str, value: str, here: int) -> None:

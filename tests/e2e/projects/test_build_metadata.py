@@ -78,6 +78,7 @@ def locked(folder: pathlib.Path, settings: str = "") -> dict[str, str]:
     return {**OVERRIDING, **{name: (folder / name).read_text() for name in ("pyproject.toml", "uv.lock")}}
 
 
+@pytest.mark.soak
 def test_uv_lock_is_installed_as_it_is(tmp_path: pathlib.Path) -> None:
     project = locked(tmp_path, 'dependency-metadata = [{name = "requests", requires-dist = ["idna"]}]\n')
     project["test_b.py"] = "from importlib.util import find_spec\ndef test():\n    assert not find_spec('urllib3')\n"

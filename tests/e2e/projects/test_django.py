@@ -81,6 +81,7 @@ def run(node: Node, folder: pathlib.Path, files: Dict[str, str], *words: str) ->
     return ran.returncode, ran.stdout + ran.stderr
 
 
+@pytest.mark.soak
 def test_manage_py_may_be_below_the_pytest_settings(node: Node, tmp_path: pathlib.Path) -> None:
     code, text = run(node, tmp_path, KIOSK)
     assert code == 0 and text.count(" 1 passed") == 2, text

@@ -83,6 +83,7 @@ def test_a_stated_python_stays_and_the_failed_build_names_the_option(node: Node,
     assert minor(run(node, "newtoo\n")) == NEWER
 
 
+@pytest.mark.soak
 def test_an_older_python_stays_only_if_as_many_modules_import(node: Node) -> None:
     project = run(node, "oldlib\n", {**PASSES, "test_modern.py": "import tomllib\ndef test_it(): pass\n"})
     assert (minor(project), project["nota"]) == (FIRST, 20)

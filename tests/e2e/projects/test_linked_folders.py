@@ -111,6 +111,7 @@ def test_paths_are_relative_to_the_folder(run: Run) -> None:
     assert sorted(test["test"] for test in project["tests"]) == ["api/test_a.py::test_it", "api/test_b.py::test_it"]
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("above", [{"pytest.ini": "", "conftest.py": "import absent\n"},
                                    {"pytest.ini": "[pytest]\naddopts = --absent\n"}])
 def test_settings_above_that_stop_pytest_are_left_out_unless_it_is_strict(run: Run, above: dict[str, str]) -> None:

@@ -214,6 +214,7 @@ def test_the_recipe_for_django(node: Node, engine: str) -> None:
         assert b"strict" in options or origin(project)[0] == "reused"
 
 
+@pytest.mark.soak
 def test_the_command_finds_an_empty_ignored_folder(node: Node, tmp_path: Path) -> None:
     folder = write(tmp_path / "flat", {
         "testmesh.ini": "[testmesh]\nmigrate = touch instance/db\nmigrate_outputs = instance/db\n",

@@ -112,6 +112,7 @@ def test_an_index_that_gives_no_private_package_costs_nothing(node: Node, settin
     assert project["verdict"] == "passed", project["text"]
 
 
+@pytest.mark.soak
 def test_every_url_of_the_operator_counts(company: Index, tmp_path: Path) -> None:
     with Index() as empty, Node(tmp_path, env={"PIP_EXTRA_INDEX_URL": f"{empty.url} {company.url}"}) as node:
         assert run(node, {**NEEDS_FORK, "requirements.txt": f"--extra-index-url {company.url}\nsix\n"})["nota"] == 20
@@ -157,6 +158,7 @@ def test_a_passed_test_or_an_instructor_keeps_the_mark(node: Node) -> None:
     assert node.wait_done(node.submit(upload, fields=[tests]))["projects"]["ana"]["nota"] == 0
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("has_uv, has_index", [(False, True), (False, False), (True, True)])
 def test_with_pip_a_node_refuses_an_extra_index(company: Index, tmp_path: Path, has_uv: bool,
                                                 has_index: bool) -> None:

@@ -109,6 +109,7 @@ def test_builds_and_groups_need_no_option(run: Any, name: str) -> None:
     assert (row["passed"], row["notes"]) == (1, []), row
 
 
+@pytest.mark.soak
 def test_one_tree_gets_its_fallback_version_and_then_that_of_its_tag(run: Any, node: Node) -> None:
     assert run("versioned")["skip_reasons"][0]["reason"] == "0.7 0.7 Sells jars"
     tagged = run("versioned", tag="v2.3.0")

@@ -181,6 +181,7 @@ def test_a_long_test_is_named_and_a_cancelled_log_is_explained(front: Node) -> N
 PROJECT = "[project]\nname = 'shop'\nversion = '1'\n"
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("files, options, codes", [
     ({}, {}, []),
     ({"requirements.txt": "six==1.16.0\n"}, {"with": ["Six==1.15.0"]}, []),

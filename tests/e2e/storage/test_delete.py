@@ -112,6 +112,7 @@ def test_what_is_old_goes_by_itself(tmp_path: Path) -> None:
         assert node.shares() == totals
 
 
+@pytest.mark.soak
 def test_deleted_on_a_node_that_only_ran_it(tmp_path: Path) -> None:
     """That node missed the upload, so it had the document before it fetched the sources."""
     with Mesh(tmp_path, 3, ["--slots", "1"]) as mesh:

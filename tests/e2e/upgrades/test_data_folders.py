@@ -19,6 +19,7 @@ from node import PROGRAM, Node
 ARCHIVES = sorted(path.name.partition(".")[0] for path in FOLDER.glob("*.tar.xz"))
 # The first format whose tests run today as they did then, and whose warnings give today's advice.
 SAME_MARKING = 10
+RERUN_IN_CI = ("format-1", "format-5", "format-9", "format-10")
 OLDER_TESTS = "An older release has stored the tests"
 
 Responses = dict[str, Any]
@@ -88,7 +89,7 @@ def test_a_restored_backup_reads_the_same(archive: str, tmp_path: Path) -> None:
         assert_reads_the_same(node, archive, responses)
 
 
-@pytest.mark.parametrize("archive", [pytest.param(name, marks=pytest.mark.soak if name.endswith("-classes") else ())
+@pytest.mark.parametrize("archive", [pytest.param(name, marks=() if name in RERUN_IN_CI else pytest.mark.soak)
                                      for name in ARCHIVES])
 def test_a_rerun_ends_and_the_earlier_evaluation_keeps_its_marks(archive: str, tmp_path: Path) -> None:
     responses = unpack(archive, tmp_path)

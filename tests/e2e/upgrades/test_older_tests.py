@@ -71,6 +71,7 @@ def test_a_hand_in_to_an_older_generation_is_marked_and_the_staff_are_told(store
     send_tests(course)
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("stored", ["format-3", "format-9"], indirect=True)
 def test_only_the_first_rerun_of_an_older_class_runs_everybody_again(stored: Stored) -> None:
     node = stored.course.node

@@ -122,7 +122,7 @@ def test_a_node_has_no_more_lanes_than_slots(tmp_path: pathlib.Path, passes: boo
         assert [bar["lane"] for bar in bars] == [0] * 5, bars
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_the_wait_for_a_later_project_is_drawn(chromium: Browser, node: Node) -> None:
     id = node.submit(zips.of_files({"quick/test_a.py": zips.sleeping(0.5), "slow/test_a.py": zips.sleeping(0.5),
                                     "slow/testmesh.ini": "setup = sleep 6\n"}))

@@ -80,6 +80,7 @@ def test_a_class_has_each_students_files_through_reruns(school: Node) -> None:
     assert list_files(school, again, "Ana", "Eva", "Rui") == [[*CODE, "late.pdf"], ["calc.py"], [*rui]]
 
 
+@pytest.mark.soak
 def test_an_assignment_has_them_through_corrected_tests(school: Node, course: Course) -> None:
     moodle = downloads.zipped(downloads.moodle_flat({"Rui Costa": {**CODE, "report.pdf": b""}}))
     assert course.ask("POST", course.path + "/download", [("file", "all.zip", moodle)]).json()["handed_in"] == 3

@@ -102,7 +102,7 @@ def test_criteria_of_another_window(chromium: Browser, node: Node) -> None:
     chromium.check_quiet()
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_late_submissions_have_a_preview(chromium: Browser, node: Node, tmp_path: pathlib.Path) -> None:
     name = secrets.token_hex(4)
     id = new_class(node, zips.of_files({f"{who}/calc.py": SUM for who in ("Ana", "Ivo", "Zoe")}), name)

@@ -175,6 +175,7 @@ def test_two_markers_and_a_failed_request(chromium: Browser, guarded: Node) -> N
     assert set(chromium.complaints) == {"error: Failed to load resource: net::ERR_FAILED", "dialog: "}
 
 
+@pytest.mark.soak
 def test_a_criterion_or_the_work_vanishes_while_one_types(chromium: Browser, guarded: Node) -> None:
     course = new_course(guarded, {"Ana": GOOD, "Ivo": HALF, "Rui": HALF})
     page = staff_page(chromium, course, f"/run/{course.id}?by-hand")

@@ -86,7 +86,7 @@ def test_start_stops_the_previous_test_of_its_tab_only(chromium: Browser, own_no
     chromium.check_quiet()
 
 
-@pytest.mark.ci
+@pytest.mark.soak
 def test_a_link_shows_the_tested_programs_and_keeps_drafts(chromium: Browser, node: Node) -> None:
     home = f"http://{node.address}/stress-test"
     author, visitor = chromium.open(home), chromium.open(home)

@@ -81,6 +81,7 @@ def test_a_hang_has_its_line(chromium: Browser, nodes: tuple[Node, Node]) -> Non
     chromium.check_quiet()
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("option", ["Strict", "Independent"])
 def test_the_form_sends_its_option(chromium: Browser, nodes: tuple[Node, Node], option: str,
                                    tmp_path: pathlib.Path) -> None:

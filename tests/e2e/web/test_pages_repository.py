@@ -206,6 +206,7 @@ def test_advice_names_the_field_that_helps(chromium: Browser, git: GitServer, fr
     chromium.check_quiet()
 
 
+@pytest.mark.soak
 def test_a_button_offers_the_packages_of_an_old_commit(chromium: Browser, git: GitServer, front: Node,
                                                        monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(git, "date", "2024-06-24T12:00:00Z")
