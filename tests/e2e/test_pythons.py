@@ -1,5 +1,6 @@
 """The interpreters that a node is given or finds: each alone, and the choice between them."""
 
+import glob
 import os
 import re
 import shutil
@@ -120,9 +121,8 @@ def test_a_python_that_is_none(tmp_path, python):
 
 def other_prefixes():
     """{version: prefix} of pyenv's Pythons with a minor version other than the system's, the newest first."""
-    system, _, path = both()
-    manager = os.path.dirname(os.path.dirname(os.path.dirname(path)))
-    names = [name for name in os.listdir(manager) if re.fullmatch(r"3\.([89]|\d\d)\.\d+", name)]
+    system, manager = both()[0], os.path.expanduser("~/.pyenv/versions")
+    names = [name for name in glob.glob("*", root_dir=manager) if re.fullmatch(r"3\.([89]|\d\d)\.\d+", name)]
     minors = {int(name.split(".")[1]): name for name in names if name.split(".")[1] != system.split(".")[1]}
     if len(minors) < 4:
         pytest.skip("pyenv has too few versions here")
