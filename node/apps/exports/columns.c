@@ -315,7 +315,8 @@ static bool take_maximum(struct columns *self, const struct sheet *sheet, size_t
 }
 
 /* Finds the columns of the mark and its maximum by their English titles. Otherwise searches from
- * the right, because profile fields on the left may be numbers too. So may a class. */
+ * the right, because profile fields on the left may be numbers too. The number of a class is never
+ * a maximum. */
 static void find_maximum(struct columns *self, const struct sheet *sheet, bool has_participants)
 {
     if (take_maximum(self, sheet, sheet_find_title(sheet, "Grade"),
@@ -671,8 +672,8 @@ static bool is_unmarked(const char *text, void *arg)
     return columns_is_unmarked(text);
 }
 
-/* Takes the column `titled` unless another one was found. In an instructor's own table that other
- * one is a guess, which may not overwrite anything. */
+/* Takes the column `titled` unless another one was found. In an instructor's own table the other
+ * one is only a guess: if it has entries, the user must choose between the two. */
 static int take_titled_mark(struct columns *self, const struct sheet *sheet, size_t titled,
                             struct err *err)
 {
@@ -708,7 +709,7 @@ int columns_find(struct columns *out, const struct sheet *sheet, const char *wan
         return err->code;
     if (wanted && find_wanted(out, sheet, wanted, err))
         return err->code;
-    /* A guessed maximum is that of the column before it. */
+    /* In "Quiz, Max, Grade", the maximum belongs to the quiz. */
     if (out->may_be_own && out->mark == titled && out->maximum < titled &&
         out->maximum != sheet_find_title(sheet, "Maximum grade")) {
         out->maximum = SHEET_NONE;
