@@ -31,9 +31,10 @@ MADE_BY = {
     "format-4-classes": released.V0_2B,
     "format-5-classes": released.V0_3,
     "format-10": released.V0_8,
+    "format-11": released.V0_9,
 }
 LEFT_OUT = ("envs", "cache", "runtime", "node.a.json", "node.b.json", "operator.token", "peers.txt")
-WITH_ITS_PYTHON = {"TESTMESH_PYTHON": None}  # The stored classes run on Python 3.11, which need not be the default.
+WITH_ITS_PYTHON = {"TESTMESH_PYTHON": None}  # Stored classes name their Python, which need not be the default.
 
 PROJECTS = {"good/test_a.py": "def test_a():\n    print('from a')\n",
             "bad/test_a.py": "import pytest\ndef test_fails(): assert 1 == 2\ndef test_skips(): pytest.skip('why')\n",
@@ -99,6 +100,9 @@ CLASSES = {
     "notebook": Class(each("calc.ipynb", notebook(ADD, MUL, DIV), notebook(SUM), notebook(ADD, "1 / 0")), PLAIN,
                       {"calc.ipynb": notebook(ADD, MUL, "import not_installed\n" + DIV)}, 3),
     "gradescope": Class(CALCULATORS, {MODULE: GRADESCOPE}, None, 3),
+    "hidden function": Class(CALCULATORS, {**PLAIN, "testmesh.ini": f"[hidden]\n{MODULE}::test_div = count\n"},
+                             {"calc.py": GOOD}, 11),
+    "report beside": Class({**each("code/calc.py", GOOD, SUM, ADD), "Ana/report.md": "# Report\n"}, PLAIN, None, 11),
 }
 # The routes below an evaluation, with the first data format whose responses are stored.
 ROUTES = {"": 2, "/tests": 2, "/matrix": 2, "/results.csv?tests=1": 2, "/junit.xml": 2, "/feedback.txt?project=Eva": 2,
@@ -192,8 +196,7 @@ def fill(node: Node, data_format: int) -> list[str]:
 def make(name: str, folder: Path) -> None:
     """The node is killed, so that the next start has to read its log."""
     program = released.program(MADE_BY[name])
-    with Node(folder, *token_options(folder), "--python", "/usr/bin/python3", "--name", "node-1",
-              program=program) as node:
+    with Node(folder, *token_options(folder), "--name", "node-1", program=program) as node:
         responses = {path: read(node, path) for path in fill(node, format_of(name))}
         for path, response in responses.items():
             for key in OF_THE_NODE.get(path.rpartition("/")[2], ()):

@@ -12,6 +12,7 @@ V0_2A = "3fc932f707e5a7375ee983cf9b6604f1ab076130"  # the first one with assignm
 V0_2B = "cb011e49beca099683087b7c7132c4ca39a19f9b"  # the first one with the real runners of other graders
 V0_3 = "130d947043e7f46e428973723e258436ff897216"
 V0_8 = "a741bab5b16d653461b901041ed26730d9ecc430"
+V0_9 = "bdfc775464aff3671a9740acdf924d0a1a019bbf"
 FOLDER = os.path.join(ROOT, "build", "released")
 BUILD_S = 600
 

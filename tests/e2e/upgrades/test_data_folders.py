@@ -19,7 +19,7 @@ from node import PROGRAM, Node
 ARCHIVES = sorted(path.name.partition(".")[0] for path in FOLDER.glob("*.tar.xz"))
 # The first format whose tests run today as they did then, and whose warnings give today's advice.
 SAME_MARKING = 10
-RERUN_IN_CI = ("format-1", "format-5", "format-9", "format-10")
+RERUN_IN_CI = ("format-1", "format-11")
 OLDER_TESTS = "An older release has stored the tests"
 
 Responses = dict[str, Any]
