@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25...4.4) # Debian 12 has 3.25
-project(testmesh VERSION 0.9.0 LANGUAGES C)
+project(testmesh VERSION 0.10.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 23) # as far as GCC 12, of Debian 12, has it
 set(CMAKE_C_STANDARD_REQUIRED ON)

@@ -20,7 +20,7 @@
 /* The version of the protocol. Each release has its own, so that nodes of different releases refuse
  * each other. They still see each other as members, in order to report why they share no work or
  * data. So the datagrams of membership and HELLO must stay readable for all releases. */
-#define WIRE_VERSION 12
+#define WIRE_VERSION 13
 
 /* In the order in which they win inside one (gen, ver). */
 enum wire_state {

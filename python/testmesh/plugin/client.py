@@ -27,7 +27,7 @@ from typing import IO, Any, Callable, Iterator
 
 from testmesh.plugin.signals import interruptible, once
 
-VERSION = "0.9.0"  # as in CMakeLists.txt; the plugin also runs without the metadata of a package
+VERSION = "0.10.0"  # as in CMakeLists.txt; the plugin also runs without the metadata of a package
 DEFAULT_URL = "http://127.0.0.1:5001"
 CONNECT_S = 5
 READ_TIMEOUT_S = 30  # an idle event stream sends a comment every 15 s
