@@ -147,6 +147,13 @@ def test_the_variables_for_the_tests(tmp_path: Path, steps: list[Any], env: dict
     assert found == {"env": env, "note": ""}
 
 
+@pytest.mark.parametrize("own, value", [({}, "postgres"), ({"DB": "mysql"}, "mysql")])
+def test_github_env_overrides_the_job_but_not_the_step(tmp_path: Path, own: dict[str, str], value: str) -> None:
+    run_job(tmp_path, "echo DB=postgres >>$GITHUB_ENV", {"run": "echo DB=$DB >.env", "env": own}, "pytest",
+            env={"DB": "sqlite"})
+    assert (tmp_path / ".env").read_text() == f"DB={value}\n"
+
+
 def test_a_failed_command_stops_no_other(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     found = run_job(tmp_path, "set -e\ncp absent a\ntouch b", "touch c", "pytest")
     assert found["note"].startswith("a step of the job a of .github/workflows/ci.yml failed: `cp absent a` ended with "
