@@ -4,25 +4,27 @@
 #
 # PIP_INDEX_URL and the proxies' variables may be given as build arguments; what else this machine's
 # network wants goes into deploy/docker/local/ (see there). Neither gets into the last stage.
-FROM debian:bookworm-slim AS tools
+FROM debian:trixie-slim AS tools
 
 ARG DEBIAN_FRONTEND=noninteractive
-COPY deps/debian.txt deps/python-tools.txt /src/deps/
+COPY deps/debian.txt deps/debian-compiler.txt deps/python-cmake.txt deps/python-tools.txt /src/deps/
 # Of what boot.sh installs: libraries and what compiles, not what the tests want.
-RUN grep -E '^(build-essential|ca-certificates|cmake|ninja-build|pkg-config|python3|python3-(packaging|poetry-core|tomli|venv|yaml)|lib.*-dev)$' \
+RUN grep -E '^(build-essential|ca-certificates|ninja-build|pkg-config|python3|python3-(packaging|poetry-core|tomli|venv|yaml)|lib.*-dev)$' \
         /src/deps/debian.txt >/src/packages \
+    && cat /src/deps/debian-compiler.txt >>/src/packages \
     && apt-get update -q \
     && xargs apt-get install -y -q --no-install-recommends </src/packages
 
-# uv installs environments several times faster than pip; where it cannot be had the node takes pip.
+# Debian's CMake is too old. uv installs environments several times faster than pip, which the node takes without it.
 ARG PIP_INDEX_URL=
 COPY deploy/docker/local /local
 RUN mkdir -p /out/bin \
     && if [ -s /local/ca.crt ]; then export PIP_CERT=/local/ca.crt; fi \
     && if [ -z "$PIP_INDEX_URL" ]; then unset PIP_INDEX_URL; fi \
     && python3 -m venv /tools \
-    && if /tools/bin/pip install --quiet --disable-pip-version-check --no-cache-dir \
-            --find-links /local/wheels -r /src/deps/python-tools.txt; \
+    && export PIP_QUIET=1 PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_CACHE_DIR=1 PIP_FIND_LINKS=/local/wheels \
+    && /tools/bin/pip install -r /src/deps/python-cmake.txt && ln -s /tools/bin/cmake /usr/local/bin/ \
+    && if /tools/bin/pip install -r /src/deps/python-tools.txt; \
         then cp /tools/bin/uv /out/bin/; \
         else echo "uv could not be installed: pip is used instead" >&2; fi
 
@@ -64,7 +66,7 @@ RUN readelf -d /out/bin/testmesh | sed -nE 's/.*NEEDED.*\[(.*)\]/\1/p' \
         | sort -u >/out/packages \
     && if [ ! -x /out/bin/uv ]; then echo python3-pip >>/out/packages; fi && cat /out/packages
 
-FROM debian:bookworm-slim
+FROM debian:trixie-slim
 
 ARG DEBIAN_FRONTEND=noninteractive
 COPY --from=build /out/packages /tmp/packages

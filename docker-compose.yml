@@ -165,7 +165,7 @@ services:
 
   # --profile monitoring: both on the loopback alone, for they ask for no password.
   prometheus:
-    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v2.53.0}
+    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.17.1}
     profiles: [monitoring]
     restart: unless-stopped
     cap_drop: [ALL]
@@ -178,7 +178,7 @@ services:
     logging: *logging
 
   grafana:
-    image: ${GRAFANA_IMAGE:-grafana/grafana:11.1.0}
+    image: ${GRAFANA_IMAGE:-grafana/grafana:13.2.3}
     profiles: [monitoring]
     restart: unless-stopped
     cap_drop: [ALL]

@@ -2,7 +2,7 @@
 # the nodes are.
 #
 #     docker build -t testmesh-front -f nginx/Dockerfile .
-FROM debian:bookworm-slim
+FROM debian:trixie-slim
 
 ARG DEBIAN_FRONTEND=noninteractive
 RUN apt-get update -q \

@@ -93,7 +93,7 @@ def test_both_images_are_not_root_and_say_how_they_are():
         last = text_of(*path).rpartition("\nFROM ")[2]
         assert re.search(r"^USER 1000:1000$", last, re.M) and "HEALTHCHECK" in last and "STOPSIGNAL" in last
         assert "org.opencontainers.image.version" in last
-        assert re.findall(r"^FROM (\S+)", "FROM " + last, re.M) == ["debian:bookworm-slim"]
+        assert re.findall(r"^FROM (\S+)", "FROM " + last, re.M) == ["debian:trixie-slim"]
 
 
 def test_scripts_are_valid_and_strict():

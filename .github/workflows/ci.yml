@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     container:
-      image: debian:12
+      image: debian:13
       # The tests create namespaces and cgroups, and need a first process that reaps orphans.
       options: --privileged --init
     steps:
@@ -30,16 +30,16 @@ jobs:
           setting=/proc/sys/kernel/apparmor_restrict_unprivileged_userns
           if [ -e $setting ]; then echo 0 >$setting; fi
       # For the packages of deps/conda-test.txt.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       # For ESLint.
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
-          # The upgrade tests build earlier releases, and lint looks up the files of the first one.
+          # Lint compares with earlier commits.
           fetch-depth: 0
           persist-credentials: false
       - run: .ci/run

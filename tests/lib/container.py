@@ -1,4 +1,4 @@
-"""A fresh Debian 12 in a Docker container, which gets its packages as this machine does."""
+"""A fresh Debian in a Docker container, which gets its packages as this machine does."""
 from __future__ import annotations
 
 import contextlib
@@ -35,17 +35,17 @@ class Container:
 
 
 @contextlib.contextmanager
-def fresh(folders: pytest.TempPathFactory, *options: str) -> Iterator[Container]:
+def fresh(folders: pytest.TempPathFactory, *options: str, release: str = engine.RELEASE) -> Iterator[Container]:
     """`options` are those of `docker run`. Skips the test if there is no engine."""
     try:
-        found = engine.find(folders.mktemp("engine"))  # a test's own folder is too long for its sockets
+        found = engine.find(folders.mktemp("engine"), release)  # a test's own folder is too long for its sockets
     except engine.NoEngine as error:
         pytest.skip(str(error))
     bundle = os.environ.get("SSL_CERT_FILE")
     variables = [*NETWORK, *(f"{name}={AUTHORITIES}" for name in ("SSL_CERT_FILE", "PIP_CERT") if bundle)]
     with found:
         name = found.lines("run", "--detach", "--init", *(f"--env={variable}" for variable in variables), *options,
-                           engine.BASE, "sleep", "infinity")[-1]
+                           engine.base_of(release), "sleep", "infinity")[-1]
         try:
             made = Container(found, name)
             if bundle:

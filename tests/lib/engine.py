@@ -15,9 +15,10 @@ import signal
 import subprocess
 import time
 
+import debian
 from node import ROOT
 
-BASE = "debian:bookworm-slim"
+RELEASE = "trixie"  # of our images
 PACKAGES = ("docker.io", "docker-compose", "debootstrap")
 START_S = 60
 MAKE_S = 600
@@ -27,15 +28,20 @@ class NoEngine(Exception):
     pass
 
 
-def find(folder):
+def base_of(release):
+    return f"debian:{release}-slim"
+
+
+def find(folder, release=RELEASE):
+    """An engine that has the base image of that Debian."""
     if answers({}):
-        found = Engine({})
-        if not found.has(BASE) and found.run("pull", "-q", BASE)[0] != 0:
-            raise NoEngine(f"the Docker engine has no image {BASE}, and no registry that gives it one")
+        found, base = Engine({}), base_of(release)
+        if not found.has(base) and found.run("pull", "-q", base)[0] != 0:
+            raise NoEngine(f"the Docker engine has no image {base}, and no registry that gives it one")
         return found
     if os.geteuid() != 0:
         raise NoEngine("no Docker engine answers, and only root can start one")
-    return OwnEngine(str(folder))
+    return OwnEngine(str(folder), release)
 
 
 def answers(env):
@@ -134,7 +140,7 @@ class Machine:
 
 
 class OwnEngine(Engine):
-    def __init__(self, folder):
+    def __init__(self, folder, release):
         self.folder = folder
         os.makedirs(folder, exist_ok=True)
         self.turn = open(__file__)  # two engines would undo each other's changes to the network
@@ -152,7 +158,7 @@ class OwnEngine(Engine):
         try:
             self.wait(env)
             super().__init__(env)
-            self.make_base()
+            self.make_base(release)
         except BaseException:
             self.__exit__()
             raise
@@ -165,16 +171,13 @@ class OwnEngine(Engine):
                     raise NoEngine("dockerd does not start here: " + log.read()[-1500:])
             time.sleep(0.2)
 
-    def make_base(self):
-        """A minimal Debian with this machine's own package sources."""
+    def make_base(self, release):
         tree = os.path.join(self.folder, "base")
-        must(["debootstrap", "--variant=minbase", "bookworm", tree])
-        for path in sources():
-            shutil.copy(path, tree + os.path.dirname(path))
+        debian.bootstrap(tree, release)
         shutil.rmtree(os.path.join(tree, "var/cache/apt/archives"))
         os.makedirs(os.path.join(tree, "var/cache/apt/archives/partial"))
         made = subprocess.Popen(["tar", "-C", tree, "--numeric-owner", "-c", "."], stdout=subprocess.PIPE)
-        done = subprocess.run(["docker", "import", "-", BASE], stdin=made.stdout, stdout=subprocess.DEVNULL,
+        done = subprocess.run(["docker", "import", "-", base_of(release)], stdin=made.stdout, stdout=subprocess.DEVNULL,
                               env={**os.environ, **self.env}, timeout=MAKE_S)
         made.stdout.close()
         assert made.wait() == 0 and done.returncode == 0
@@ -203,22 +206,3 @@ def install(log):
         raise NoEngine(f"{' '.join(missing)} cannot be installed: see {log}")
     if "docker.io" in missing and shutil.which("systemctl"):  # they would start at the next boot
         Machine.do("systemctl", "disable", "docker.service", "docker.socket", "containerd.service")
-
-
-def sources():
-    """Where this machine's apt gets its packages, and how; nothing that runs programs."""
-    found = [path for path in ("/etc/apt/sources.list", "/etc/apt/sources.list.d/debian.sources")
-             if os.path.exists(path)]
-    for name in sorted(os.listdir("/etc/apt/apt.conf.d")):
-        path = os.path.join("/etc/apt/apt.conf.d", name)
-        with open(path, errors="replace") as file:
-            text = file.read()
-        if text.startswith("Acquire::") and "Invoke" not in text:
-            found.append(path)
-    return found
-
-
-def must(argv):
-    done = subprocess.run(argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                          text=True, timeout=MAKE_S)
-    assert done.returncode == 0, done.stdout[-2000:]
