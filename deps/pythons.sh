@@ -2,12 +2,15 @@
 # Installs the Python versions that this machine lacks, for boot.sh and for the container image:
 #
 #     deps/pythons.sh FOLDER [VERSION…]
+#     deps/pythons.sh --find FOLDER VERSION      installs nothing; prints the program, or fails
 #
 # FOLDER/bin gets a link python3.N for each, so a node finds them if that folder is on its PATH. It
 # gets no python3, so the default stays the machine's. FOLDER/VERSION.failed has the output of a
 # failed installation, and prevents another attempt. Failures are one line, and the exit code is 0.
 set -euo pipefail
 
+is_query=''
+[[ $1 != --find ]] || { is_query=yes && shift; }
 folder=$1
 shift
 read -ra versions <<<"${*//,/ }"
@@ -31,17 +34,24 @@ is_usable() {
 }
 
 # Looks where runner/env/python_installed.c does. The program cannot be asked: it is being compiled.
-is_present() {
+find_python() {
     local program
     local -a on_path
     mapfile -t on_path < <(type -aP "python$1")
     for program in "$folder/bin/python$1" "${on_path[@]}" \
         "${UV_PYTHON_INSTALL_DIR:-${XDG_DATA_HOME:-${HOME:-}/.local/share}/uv/python}/cpython-$1".*-*/bin/python3 \
         "${PYENV_ROOT:-${HOME:-}/.pyenv}/versions/$1".{?,??}/bin/python3; do
-        is_usable "$program" "$1" && return 0
+        is_usable "$program" "$1" && printf '%s\n' "$program" && return 0
     done
     return 1
 }
+
+is_present() { find_python "$1" >/dev/null; }
+
+if [[ -n $is_query ]]; then
+    find_python "$1"
+    exit
+fi
 
 # The link comes last, so an interrupted installation is repeated.
 install_version() {

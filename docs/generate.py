@@ -8,6 +8,7 @@ from __future__ import annotations
 import importlib
 import json
 import re
+import runpy
 import subprocess
 import sys
 from pathlib import Path
@@ -16,6 +17,7 @@ from typing import Any, Dict, Iterable, Iterator
 from unittest import mock
 
 ROOT = Path(__file__).resolve().parent.parent
+runpy.run_path(str(ROOT / "tests" / "lib" / "required_python.py"))
 REFERENCE = ROOT / "docs" / "reference"
 STRING = r'"(?:[^"\\]|\\.)*"'  # a literal of C
 LIMITS = {"minimum": "at least {}", "maximum": "at most {}", "maxLength": "length up to {}",

@@ -39,7 +39,7 @@ import xml.etree.ElementTree as xml
 import needs
 import parts
 import surroundings
-from lib import cpu_time, sandbox_probe, stretched
+from lib import cpu_time, required_python, sandbox_probe, stretched  # noqa: F401
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 BUILD = os.path.join(ROOT, "build")
@@ -53,8 +53,8 @@ SILENCE_S = 30  # longest time without a line of progress
 PROGRAM_S = 900  # one cmocka program; the slowest builds environments, 300 s on a busy machine
 PYTEST_S = 30 * 60
 PYTEST_FULL_S = 6 * 3600
-FUZZ_S = 1  # after all seeds
-FUZZ_RUNS = 3000  # or so many inputs, where that is sooner; not with --full
+FUZZ_S = 1  # with --only, after all seeds
+FUZZ_RUNS = 3000  # or so many inputs, where that is sooner
 FUZZ_FULL_S = 60
 FUZZ_MEMORY_MB = 2048
 FUZZ_BYTES = 1 << 17  # of an input, so that no stretched seed is cut
@@ -255,10 +255,10 @@ def suite_it(options):
 # ---- fuzzers ----
 
 def why_no_fuzzers():
-    if not shutil.which("clang"):
-        return "clang is not installed"
-    runtime = subprocess.check_output(["clang", "--print-resource-dir"], text=True).strip()
-    return "" if glob.glob(f"{runtime}/lib/*/libclang_rt.fuzzer*") else "libclang-rt-dev is not installed"
+    if not shutil.which("clang-22"):
+        return "clang-22 is not installed"
+    runtime = subprocess.check_output(["clang-22", "--print-resource-dir"], text=True).strip()
+    return "" if glob.glob(f"{runtime}/lib/*/libclang_rt.fuzzer*") else "libclang-rt-22-dev is not installed"
 
 
 def run_fuzzer(path, seconds, runs):
@@ -292,7 +292,7 @@ def suite_fuzz(options):
         missing.fail(name, f"{path} has not been built")
         return missing
 
-    names = [name for name in names if options.wants("fuzz", name) and "ci" in options.sizes
+    names = [name for name in names if options.wants("fuzz", name) and (options.full or options.only)
              and options.has_part(parts.part_of("fuzz"))]
     if names and why_no_fuzzers():
         return [skipped_job("fuzz", parts.part_of("fuzz"), len(names), why_no_fuzzers())]
