@@ -1,7 +1,8 @@
-cmake_minimum_required(VERSION 3.25...4.4) # Debian 12 has 3.25
+cmake_minimum_required(VERSION 4.4)
+include(cmake/compiler.cmake)
 project(testmesh VERSION 0.10.0 LANGUAGES C)
 
-set(CMAKE_C_STANDARD 23) # as far as GCC 12, of Debian 12, has it
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -15,6 +16,14 @@ option(TESTMESH_TESTS "With the tests and benchmarks, where cmocka is; an image 
 option(TESTMESH_FAULTS "With the switches by which the simulator breaks a rule of the mesh" OFF)
 option(TESTMESH_WERROR "Treat warnings as errors" OFF)
 set(TESTMESH_SANITIZE_LEVEL g CACHE STRING "The optimisation level of a build with TESTMESH_SANITIZE")
+
+# The program gets byte code for the nodes' default Python. Like a node, the build asks for it from /, where no
+# .python-version applies.
+execute_process(COMMAND python3 -c "import sys; print(sys.executable, end='')" WORKING_DIRECTORY /
+    OUTPUT_VARIABLE python3)
+if(NOT python3)
+    testmesh_lacks(python3)
+endif()
 
 include(cmake/flags.cmake)
 include(cmake/libraries.cmake)

@@ -32,9 +32,10 @@ pythons=${XDG_DATA_HOME:-${HOME:-$state}/.local/share}/testmesh-pythons
 columns=100   # the width of the output
 no_sandbox='' # the cause and the remedy
 jobs=${TESTMESH_JOBS:-$(nproc 2>/dev/null || echo 2)}
-# Checks the sandbox and builds packages, which must not depend on a version manager.
-python=python3
-[[ ! -f /etc/debian_version ]] || python=/usr/bin/python3
+# The Python of this script. Under a version manager, .python-version would make python3 that of the tests, or none.
+python=/usr/bin/python3
+[[ -f /etc/debian_version ]] ||
+    python=$(cd / && python3 -c 'import sys; print(sys.executable)' 2>/dev/null) || python=python3
 
 say() { printf '%s\n' "$*"; }
 step() { printf '==> %s\n' "$*"; }
@@ -79,7 +80,7 @@ can_be_root() {
 
 # Without apt: the programs and libraries of deps/debian.txt that are missing, by their own names.
 missing_tools() {
-    local name tools='bwrap cc cmake ninja pkg-config python3'
+    local name tools='bwrap cc ninja pkg-config python3'
     [[ $verb == build ]] || tools+=' curl ip nginx'
     for name in $tools; do
         PATH=$PATH:/usr/sbin command -v "$name" >/dev/null || say "the program $name"
@@ -90,7 +91,7 @@ missing_tools() {
     pkg-config --exists msgpack-c 2>/dev/null || pkg-config --exists msgpack 2>/dev/null ||
         say "the library msgpack-c, with its headers"
     for name in packaging pip poetry.core venv yaml; do
-        python3 -c "import $name" 2>/dev/null || say "the Python module $name"
+        (cd / && python3 -c "import $name") 2>/dev/null || say "the Python module $name"
     done
 }
 
@@ -173,34 +174,49 @@ install_from_conda() {
     fi
 }
 
-# uv installs environments several times faster than pip. It lives in a folder of its own, so that
-# no system package is touched. pip refuses or lacks different things on different systems: each way
-# is tried in turn, and without uv the node takes pip.
-find_uv() {
-    local candidate
-    for candidate in "$state/tools/bin/uv" "$state/tools/venv/bin/uv"; do
-        if [[ -x $candidate ]] && "$candidate" --version >/dev/null 2>&1; then
-            printf '%s\n' "$candidate"
-            return 0
-        fi
-    done
-    return 1
+# install_from_pypi LIST FOLDER: a folder of its own, so that no system package is touched. The output is in FOLDER.log.
+install_from_pypi() {
+    rm -rf "$2"
+    "$python" -m pip install --quiet --disable-pip-version-check --target "$2" -r "$1" </dev/null >"$2.log" 2>&1
 }
 
+# uv installs environments several times faster than pip, which nodes take without it.
 install_uv() {
-    find_uv >/dev/null && return 0
-    step "installing uv"
-    local log=$state/uv.log
-    rm -rf "$state/tools"
-    {
-        python3 -m pip install --quiet --disable-pip-version-check --target "$state/tools" \
-            -r deps/python-tools.txt ||
-            python3 -m pip install --quiet --break-system-packages --target "$state/tools" \
-                -r deps/python-tools.txt ||
-            { python3 -m venv "$state/tools/venv" &&
-                "$state/tools/venv/bin/python" -m pip install --quiet -r deps/python-tools.txt; }
-    } </dev/null >"$log" 2>&1 || true
-    find_uv >/dev/null || say "    (uv could not be installed, see $log; pip is used instead)"
+    local uv=$state/tools/bin/uv
+    if ! "$uv" --version >/dev/null 2>&1; then
+        step "installing uv"
+        install_from_pypi deps/python-tools.txt "$state/tools" || {
+            say "    (uv could not be installed, see $state/tools.log; pip is used instead)"
+            return 0
+        }
+    fi
+    export TESTMESH_UV=$uv
+    # There the program finds it without the variable, as for `testmesh doctor`.
+    mkdir -p build/release && ln -sfr "$uv" build/release/uv
+}
+
+# CMake refuses presets that ask for a later version.
+has_cmake() { cmake --list-presets >/dev/null 2>&1; }
+
+install_cmake() {
+    has_cmake && return 0
+    PATH=$state/cmake/cmake/data/bin:$PATH
+    has_cmake && return 0
+    step "installing CMake"
+    install_from_pypi deps/python-cmake.txt "$state/cmake" ||
+        die "the build needs CMake 4.4, which could not be installed from PyPI; see $state/cmake.log"
+    hash -r
+}
+
+# A build folder keeps its compiler, so one with an unsupported compiler is configured again.
+install_compiler() {
+    local cache
+    [[ -n ${CC:-} ]] || ! has_apt || cmake -P cmake/compiler.cmake 2>/dev/null ||
+        install_packages deps/debian-compiler.txt
+    for cache in build/*/CMakeCache.txt; do
+        [[ ! -f $cache ]] || cmake "-D$(grep '^CMAKE_C_COMPILER:' "$cache")" -P cmake/compiler.cmake 2>/dev/null ||
+            rm -r "$cache" "${cache%/*}/CMakeFiles"
+    done
 }
 
 # set_up LIST…: of packages that are needed besides.
@@ -212,12 +228,8 @@ set_up() {
     fi
     install_packages deps/debian.txt "$@"
     install_uv
-    local uv
-    if uv=$(find_uv); then
-        export TESTMESH_UV=$uv
-        # There the program finds it without the variable, as for `testmesh doctor`.
-        mkdir -p build/release && ln -sfr "$uv" build/release/uv
-    fi
+    install_cmake
+    install_compiler
 }
 
 # Debian's Python lacks tkinter. Nodes work without it, so this never asks for a password.
@@ -239,6 +251,15 @@ install_pythons() {
     [[ -n ${TESTMESH_PROGRAM:-} ]] || install_tkinter # as in set_up
     # With TESTMESH_PYTHON, nodes look for no others.
     [[ -n ${TESTMESH_PYTHON:-} ]] || deps/pythons.sh "$pythons" "${TESTMESH_PYTHON_VERSIONS:-}"
+}
+
+# Sets test_python to the Python of .python-version, which only the tests and lint need.
+install_test_python() {
+    local version
+    version=$(<.python-version)
+    deps/pythons.sh "$pythons" "$version"
+    test_python=$(deps/pythons.sh --find "$pythons" "$version") ||
+        die "the tests and lint need Python $version. Install it, and put python$version on your PATH"
 }
 
 # ---- building -----------------------------------------------------------------------------------
@@ -431,7 +452,7 @@ wait_ready() {
 members() {
     sed 's/^/Authorization: Bearer /' "$(option_of "$1" --data)/operator.token" 2>/dev/null |
         answers "$2/network" -H @- |
-        python3 -c 'import json, sys; print(len(json.load(sys.stdin)))' 2>/dev/null ||
+        "$python" -c 'import json, sys; print(len(json.load(sys.stdin)))' 2>/dev/null ||
         printf '0\n'
 }
 
@@ -565,7 +586,7 @@ choose_reachable() {
         nodes_home=$(demo_home)
         say "    The data is in $(demo_home), because only root can reach its usual place."
     fi
-    if [[ -z ${TESTMESH_PYTHON:-} ]] && found=$(as_tester python3 -Ic 'import sys; print(sys.executable)'); then
+    if [[ -z ${TESTMESH_PYTHON:-} ]] && found=$(cd / && as_tester python3 -Ic 'import sys; print(sys.executable)'); then
         demo_options+=(--python "$found")
     fi
     if found=$(command -v "${TESTMESH_UV:-uv}") && ! as_tester "$found" --version >/dev/null; then
@@ -669,7 +690,7 @@ build_and_start() {
 # terminal, so for a terminal it shows the table again on a wide one of its own.
 print_table() {
     if [[ -t 3 ]]; then
-        python3 -c 'import pty, sys; pty.spawn(sys.argv[1:])' sh -c 'stty cols 500 -onlcr && exec "$@"' sh \
+        "$python" -c 'import pty, sys; pty.spawn(sys.argv[1:])' sh -c 'stty cols 500 -onlcr && exec "$@"' sh \
             "$program" show --node "$url" "$(awk '$1 == "evaluation" { print $2; exit }' "$1")" </dev/null
     else
         cat "$1"
@@ -759,19 +780,20 @@ verb_test() {
         install_optional deps/debian-full.txt
         install_from_conda deps/conda-full.txt
     fi
-    # The program has byte code only for the python3 that built it, so tests with another Python are slower.
-    python3 tests/run.py --build "$@" </dev/null
+    install_test_python
+    "$test_python" tests/run.py --build "$@" </dev/null
 }
 
 # Files that were added after data format 1 keep the rules; clang-tidy reads how each file is compiled.
 verb_lint() {
     TESTMESH_PROGRAM='' set_up deps/debian-test-base.txt deps/debian-lint.txt
     command -v npm >/dev/null || die "lint needs Node.js 26 with npm, for ESLint; Debian's Node.js is too old"
+    install_test_python
     cmake --preset debug </dev/null >"$state/lint.log" 2>&1 || {
         tail -n 20 "$state/lint.log" >&2
         die "the debug build cannot be configured; the full output is in $state/lint.log"
     }
-    python3 tests/lint.py "$@" </dev/null
+    "$test_python" tests/lint.py "$@" </dev/null
 }
 
 # build_wheels TOOLS: one with the program and its libraries, and one with only the pytest plugin.
@@ -993,8 +1015,9 @@ print_help() {
                         build and run only these suites, files or programs, in both sizes
 ./boot.sh test --full [PART…]
                         all tests with more rounds, which takes hours; --list names the parts
-./boot.sh lint [--since COMMIT]
-                        check the formatting, types and lint rules of all but the oldest files
+./boot.sh lint [--since COMMIT] [--full]
+                        check the formatting, types and lint rules of all but the oldest files;
+                        without --full, clang-tidy reads only the files that have changed
 ./boot.sh build         set up and build build/release/testmesh
 ./boot.sh package       build a Debian package and two wheels in build/dist
 ./boot.sh start         set up, build, start the nodes and nginx

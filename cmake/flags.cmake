@@ -1,7 +1,4 @@
 # Warnings and hardening, for every target alike. Not -Wpedantic: it objects to %m in printf formats.
-include(CheckCCompilerFlag)
-include(CheckCSourceCompiles)
-
 add_library(testmesh_flags INTERFACE)
 target_compile_definitions(testmesh_flags INTERFACE _GNU_SOURCE _FILE_OFFSET_BITS=64
     TESTMESH_VERSION="${PROJECT_VERSION}")
@@ -9,7 +6,7 @@ target_include_directories(testmesh_flags INTERFACE ${PROJECT_SOURCE_DIR})
 target_compile_options(testmesh_flags INTERFACE
     -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes
     -Wformat=2 -Wundef -Wvla -Wimplicit-fallthrough -Wswitch-enum
-    -fstack-protector-strong -fno-strict-aliasing -fno-omit-frame-pointer)
+    -fstack-protector-strong -fstack-clash-protection -fno-strict-aliasing -fno-omit-frame-pointer)
 target_link_options(testmesh_flags INTERFACE -Wl,-z,relro,-z,now)
 
 # Asserts find our own bugs; they stay on in every build.
@@ -33,14 +30,7 @@ elseif(TESTMESH_TSAN)
     target_link_options(testmesh_flags INTERFACE -fsanitize=thread)
 elseif(CMAKE_BUILD_TYPE MATCHES "Rel")
     # Level 3 also checks buffers whose size is known only at run time.
-    set(CMAKE_REQUIRED_FLAGS "-O2 -Werror -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3")
-    check_c_source_compiles("#include <string.h>\nint main(void) { return 0; }" HAS_FORTIFY_3)
-    unset(CMAKE_REQUIRED_FLAGS)
-    target_compile_options(testmesh_flags INTERFACE -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=$<IF:$<BOOL:${HAS_FORTIFY_3}>,3,2>)
-endif()
-check_c_compiler_flag("-Werror -fstack-clash-protection" HAS_STACK_CLASH_PROTECTION)
-if(HAS_STACK_CLASH_PROTECTION)
-    target_compile_options(testmesh_flags INTERFACE -fstack-clash-protection)
+    target_compile_options(testmesh_flags INTERFACE -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3)
 endif()
 if(TESTMESH_FUZZ)
     target_compile_options(testmesh_flags INTERFACE -fsanitize=fuzzer-no-link)

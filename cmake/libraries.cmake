@@ -1,24 +1,42 @@
 # Every library is found by pkg-config: some of Debian's CMake packages are broken (libzip's).
-find_package(PkgConfig REQUIRED)
+find_package(PkgConfig)
+if(NOT PkgConfig_FOUND)
+    testmesh_lacks(pkg-config)
+endif()
 find_package(Threads REQUIRED)
-pkg_check_modules(EVENT REQUIRED IMPORTED_TARGET libevent_core libevent_extra)
-pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
-pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
-pkg_check_modules(ARCHIVE REQUIRED IMPORTED_TARGET libarchive)
-pkg_check_modules(ZIP REQUIRED IMPORTED_TARGET libzip)
-pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
-pkg_check_modules(UTF8PROC REQUIRED IMPORTED_TARGET libutf8proc)
-pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
-pkg_check_modules(SECCOMP REQUIRED IMPORTED_TARGET libseccomp)
-pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
-pkg_check_modules(GIT2 REQUIRED IMPORTED_TARGET libgit2)
+
+# find_system_library(NAME MODULE...): makes PkgConfig::NAME of the first module that exists.
+macro(find_system_library name module)
+    pkg_search_module(${name} IMPORTED_TARGET ${module} ${ARGN})
+    if(NOT ${name}_FOUND)
+        list(APPEND missing_libraries ${module})
+    endif()
+endmacro()
+find_system_library(ARCHIVE libarchive)
+find_system_library(CURL libcurl)
+find_system_library(GIT2 libgit2)
+find_system_library(JANSSON jansson)
+find_system_library(MSGPACK msgpack-c msgpack) # the second is its name in Debian 12
+find_system_library(SECCOMP libseccomp)
+find_system_library(SODIUM libsodium)
+find_system_library(UTF8PROC libutf8proc)
+find_system_library(ZIP libzip)
+find_system_library(ZLIB zlib)
+find_system_library(ZSTD libzstd)
+pkg_check_modules(EVENT IMPORTED_TARGET libevent_core libevent_extra)
+if(NOT EVENT_FOUND)
+    list(APPEND missing_libraries libevent)
+endif()
+if(missing_libraries)
+    list(JOIN missing_libraries ", " missing_libraries)
+    testmesh_lacks("the libraries and headers of ${missing_libraries}")
+endif()
+
 pkg_check_modules(CMOCKA QUIET IMPORTED_TARGET cmocka)
 if(CMOCKA_FOUND) # The successors of what cmocka 2 deprecates, such as assert_in_range(), are not in version 1.
     target_compile_options(PkgConfig::CMOCKA INTERFACE -Wno-deprecated-declarations)
 endif()
-# The package is called msgpack in Debian 12 and msgpack-c since version 6.
-pkg_search_module(MSGPACK REQUIRED IMPORTED_TARGET msgpack-c msgpack)
-# Debian 13's names a relative include folder, which CMake refuses; the header lies in the compiler's own.
+# Debian 13's msgpack-c names a relative include folder, which CMake refuses; the header lies in the compiler's own.
 list(FILTER MSGPACK_INCLUDE_DIRS INCLUDE REGEX "^/")
 set_target_properties(PkgConfig::MSGPACK PROPERTIES INTERFACE_INCLUDE_DIRECTORIES "${MSGPACK_INCLUDE_DIRS}")
 

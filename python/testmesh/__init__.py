@@ -14,6 +14,7 @@ import sysconfig
 import typing
 
 PROGRAM = pathlib.Path(__file__).parent / "bin" / "testmesh"
+FAILURE = pathlib.Path(__file__).with_name("failure.txt")  # exists if the build of the program has failed
 ELF_MAGIC = b"\x7fELF"
 EXIT_USAGE = 4  # the program's exit code for a command that it does not have
 
@@ -41,11 +42,16 @@ def find_program() -> pathlib.Path | None:
     return None
 
 
+def choose_advice() -> dict[str, str]:
+    if FAILURE.exists():
+        return {**ADVICE_ON_LINUX, "why": "the program could not be built:\n" + FAILURE.read_text("utf-8")}
+    return ADVICE_ON_LINUX if sys.platform == "linux" else ADVICE_ELSEWHERE
+
+
 def main() -> typing.NoReturn:
     program = find_program()
     if not program:
-        print(WITHOUT_PROGRAM.format_map(ADVICE_ON_LINUX if sys.platform == "linux" else ADVICE_ELSEWHERE),
-              file=sys.stderr)
+        print(WITHOUT_PROGRAM.format_map(choose_advice()), file=sys.stderr)
         sys.exit(EXIT_USAGE)
     environment = dict(os.environ)
     uv = pathlib.Path(sysconfig.get_path("scripts"), "uv")  # uv is a dependency of this package

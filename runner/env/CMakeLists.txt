@@ -18,14 +18,14 @@ function(bundle_library module package)
         if(NOT arg_IMPORT)
             set(arg_IMPORT ${module})
         endif()
-        execute_process(COMMAND python3 -c "import ${arg_IMPORT} as library; print(library.__path__[0], end='')"
+        execute_process(COMMAND ${python3} -c "import ${arg_IMPORT} as library; print(library.__path__[0], end='')"
             OUTPUT_VARIABLE folder ERROR_QUIET)
         string(REGEX REPLACE "/${module}$" "" site "${folder}")
         string(REPLACE "/" "_" name ${module})
         set(notices ${folder}/LICENSE* ${site}/*${name}-*-info/LICENSE* ${site}/*${name}-*-info/licenses/LICENSE*)
     endif()
     if(NOT folder)
-        message(FATAL_ERROR "Python's library \"${module}\" is missing: install ${package}")
+        testmesh_lacks("the Python library ${module}, which Debian has as ${package}")
     endif()
     if(NOT arg_PARTS)
         set(arg_PARTS .)
@@ -57,14 +57,14 @@ add_custom_command(OUTPUT ${describe_zip}
     # Empty, so that poetry-core uses the one `packaging`, and an installed Poetry cannot take its place.
     COMMAND ${CMAKE_COMMAND} -E touch ${staged}/poetry/__init__.py ${staged}/poetry/core/__init__.py
             ${staged}/poetry/core/constraints/__init__.py
-    COMMAND python3 ${older_pythons} ${staged} ${bundled_folders}
+    COMMAND ${python3} ${older_pythons} ${staged} ${bundled_folders}
     COMMAND ${CMAKE_COMMAND} -E copy ${modules} ${staged}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${staged}/testmesh_formats
     COMMAND ${CMAKE_COMMAND} -E copy ${formats} ${staged}/testmesh_formats
     COMMAND ${CMAKE_COMMAND} -E copy ${grades} ${staged}/testmesh_formats/_grades.py
     COMMAND ${CMAKE_COMMAND} -E copy ${own_plugins} ${staged}/testmesh_formats/_own_plugins.py
     COMMAND ${CMAKE_COMMAND} -E copy ${PROJECT_SOURCE_DIR}/runner/describe/describe.py ${staged}/__main__.py
-    COMMAND python3 -m compileall -q -b --invalidation-mode unchecked-hash -s ${staged} -p describe.zip ${staged}
+    COMMAND ${python3} -m compileall -q -b --invalidation-mode unchecked-hash -s ${staged} -p describe.zip ${staged}
     COMMAND ${CMAKE_COMMAND} -E chdir ${staged} ${CMAKE_COMMAND} -E tar cf ${describe_zip} --format=zip
             --mtime=2000-01-01 .
     DEPENDS ${modules} ${formats} ${grades} ${own_plugins} ${bundled_files} ${older_pythons} VERBATIM)

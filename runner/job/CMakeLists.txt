@@ -23,7 +23,7 @@ set(compiled ${harness})
 list(REMOVE_ITEM compiled ${PROJECT_SOURCE_DIR}/runner/harness/loader.py) # it is run from its source
 set(codes ${CMAKE_CURRENT_BINARY_DIR}/codes)
 add_custom_command(OUTPUT ${codes}
-    COMMAND python3 ${PROJECT_SOURCE_DIR}/cmake/bytecode.py ${codes} ${compiled}
+    COMMAND ${python3} ${PROJECT_SOURCE_DIR}/cmake/bytecode.py ${codes} ${compiled}
     DEPENDS ${compiled} ${PROJECT_SOURCE_DIR}/cmake/bytecode.py VERBATIM)
 set(rows "")
 foreach(path ${harness} ${codes} ${describe_zip})

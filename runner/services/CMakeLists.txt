@@ -4,7 +4,7 @@ file(GLOB scripts CONFIGURE_DEPENDS *.sh)
 set(writer ${PROJECT_SOURCE_DIR}/cmake/service_rows.py)
 # Written when the build is configured, because the linters build nothing.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${table} ${scripts} ${writer})
-execute_process(COMMAND python3 ${writer} ${rows}.new ${table} ${CMAKE_CURRENT_SOURCE_DIR}
+execute_process(COMMAND ${python3} ${writer} ${rows}.new ${table} ${CMAKE_CURRENT_SOURCE_DIR}
     COMMAND_ERROR_IS_FATAL ANY)
 file(COPY_FILE ${rows}.new ${rows} ONLY_IF_DIFFERENT)
 

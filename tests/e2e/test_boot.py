@@ -322,6 +322,7 @@ class FreshMachine:
         self.boot, self.folder = Boot(folder / "state"), folder
         self.asked = folder / "asked"
         self.boot.script = shutil.copy(self.boot.script, folder)  # it writes below its own folder
+        shutil.copy(os.path.join(ROOT, ".python-version"), folder)
         shutil.copytree(os.path.join(ROOT, "deps"), folder / "deps")
         (folder / "state" / "tools" / "bin").mkdir(parents=True)
         self.tool("state/tools/bin/uv", "true")
@@ -334,10 +335,11 @@ class FreshMachine:
         path.write_text(f"#!/bin/sh\n{text}\n")
         path.chmod(0o755)
 
-    def build(self, apt=0, cmake=0, verb="build", ci=""):
+    def build(self, apt=0, cmake=0, verb="build", ci="", compiler=0):
         self.asked.write_text("")
         self.tool("apt-get", f'[ "$3" != fish ] || exit 100; [ "$1" != install ] || {{ echo "apt-get $*" >>{self.asked}; exit {apt}; }}')
-        self.tool("cmake", f'echo "cmake $*" >>{self.asked}; [ $1 != --build ] || seq -f "[%g/120] Building" 120; exit {cmake}')
+        self.tool("cmake", f'case $1 in --list-presets) exit;; -P) exit {compiler};; -D*/old) exit 1;; -D*) exit;; esac\n'
+                           f'echo "cmake $*" >>{self.asked}; [ $1 != --build ] || seq -f "[%g/120] Building" 120; exit {cmake}')
         code, said = self.boot.run(*verb.split(), TESTMESH_PROGRAM="", PATH=f"{self.folder}:{os.environ['PATH']}", CI=ci,
                                    TESTMESH_POLICY_RC=str(self.folder / "policy-rc.d"))
         return code, said, self.asked.read_text()
@@ -347,6 +349,20 @@ def test_build_installs_what_is_missing_first(tmp_path):
     code, said, asked = FreshMachine(tmp_path).build()
     assert code == 0 and said.splitlines()[-1].startswith("built "), said
     assert re.match(r"apt-get install .* libgit2-dev .*\ncmake --preset release\ncmake --build ", asked), asked
+
+
+@pytest.mark.parametrize("compiler", [0, 1])
+def test_clang_is_installed_only_if_no_compiler_will_do(tmp_path, compiler):
+    code, said, asked = FreshMachine(tmp_path).build(compiler=compiler)
+    assert code == 0 and ("clang-22" in asked) == bool(compiler), said
+
+
+def test_a_build_folder_with_an_unsupported_compiler_is_configured_again(tmp_path):
+    for name in "old", "new":
+        (tmp_path / "build" / name / "CMakeFiles").mkdir(parents=True)
+        (tmp_path / "build" / name / "CMakeCache.txt").write_text(f"CMAKE_C_COMPILER:FILEPATH=/bin/{name}\n")
+    assert FreshMachine(tmp_path).build()[0] == 0
+    assert [path.parent.name for path in tmp_path.glob("build/*/CMakeCache.txt")] == ["new"]
 
 
 def test_a_build_shows_its_progress(tmp_path):
@@ -395,7 +411,7 @@ def test_a_build_that_fails_does_not_say_built(tmp_path, failing):
 
 
 @pytest.mark.parametrize("system, words", [
-    ("Linux", ["the program cmake\n", "the library libgit2, ", "the Python module yaml"]), ("Darwin", ["needs Linux"])])
+    ("Linux", ["the program bwrap\n", "the library libgit2, ", "the Python module yaml"]), ("Darwin", ["needs Linux"])])
 def test_without_apt_it_names_what_is_missing_and_stops(tmp_path, system, words):
     machine = FreshMachine(tmp_path)
     (tmp_path / "dpkg-query").unlink()

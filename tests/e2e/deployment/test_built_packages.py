@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import platform
 import re
 import shutil
 import subprocess
@@ -46,10 +47,9 @@ def test_lintian_finds_no_error(built: dict[str, pathlib.Path]) -> None:
 def test_the_installed_deb_grades_the_examples(built: dict[str, pathlib.Path],
                                                tmp_path_factory: pytest.TempPathFactory) -> None:
     """With only its declared dependencies, so with pip. The container has no systemd: we run the unit's command."""
-    if "VERSION_CODENAME=bookworm" not in pathlib.Path("/etc/os-release").read_text():
-        pytest.skip("the package is for this machine's release, and the container has Debian 12")
     sandbox = (f"seccomp={ROOT}/deploy/seccomp/testmesh.json", "apparmor=unconfined", "systempaths=unconfined")
-    with container.fresh(tmp_path_factory, *(f"--security-opt={option}" for option in sandbox)) as debian:
+    with container.fresh(tmp_path_factory, *(f"--security-opt={option}" for option in sandbox),
+                         release=platform.freedesktop_os_release()["VERSION_CODENAME"]) as debian:
         debian.put(built["deb"], "/tmp/testmesh.deb")
         debian.put(pathlib.Path(ROOT, "examples"), "/srv/examples")
         debian.run("apt-get update; apt-get install -y --no-install-recommends /tmp/testmesh.deb curl;"
@@ -74,6 +74,16 @@ def test_the_installed_deb_grades_the_examples(built: dict[str, pathlib.Path],
         debian.run("kill $(cat /tmp/pid); timeout 90 tail --pid $(cat /tmp/pid) -f /dev/null")
         debian.run("apt-get purge -y testmesh")
         assert debian.run("ls -d /etc/testmesh /var/lib/testmesh /usr/bin/testmesh 2>/dev/null || true") == ""
+
+
+def test_the_programs_name_no_folder_of_this_machine(built: dict[str, pathlib.Path], tmp_path: pathlib.Path) -> None:
+    """A compiler outside of /usr, such as conda-forge's, would add its folder of libraries."""
+    run("dpkg-deb", "--extract", built["deb"], tmp_path)
+    with zipfile.ZipFile(built["wheel"]) as wheel:
+        in_wheel = wheel.extract("testmesh/bin/testmesh", tmp_path)
+    paths = [re.findall(r"\(R(?:UN)?PATH\).*\[(.*)\]", run("readelf", "--dynamic", program))
+             for program in (tmp_path / "usr/bin/testmesh", in_wheel)]
+    assert paths == [[], ["$ORIGIN/../../testmesh.libs"]]
 
 
 def test_zsh_looks_where_the_completion_is(built: dict[str, pathlib.Path]) -> None:

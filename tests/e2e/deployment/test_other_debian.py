@@ -1,6 +1,7 @@
-"""Runs ./boot.sh and the README's examples as an ordinary user, in a fresh Debian 12 and a fresh Debian 13."""
+"""Runs the README's commands and examples as an ordinary user, in a fresh Debian 12 and a fresh Debian 13."""
 
 import os
+import platform
 import re
 import shlex
 import shutil
@@ -9,6 +10,7 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
+import debian
 import extensions
 import formats
 import gitserver
@@ -19,6 +21,7 @@ from node import ROOT, SANITIZED
 from packages import Index
 from python_downloads import find_prefix, list_downloads, serve_python
 from readme import Reader, serve_calculator
+from required_python import REQUIRED
 
 pytestmark = pytest.mark.soak
 
@@ -28,9 +31,7 @@ OLDER_PYTHONS = {"on-3.11/pyproject.toml": '[project]\nname = "a"\nversion = "1"
                  "on-3.11/test_it.py": "import sys\ndef test_it(): assert sys.version_info[1] == 11\n",
                  "on-3.9/pyproject.toml": '[tool.poetry.dependencies]\npython = "~3.9"\nsix = "^1.16"\n',
                  "on-3.9/test_it.py": "import six, sys\ndef test_it(): assert sys.version_info[1] == 9\n"}
-MAKE_S = 30 * 60
 BOOT_S = 60 * 60
-APT = "/etc/apt/apt.conf.d"
 NETWORK = ("/etc/hosts", "/etc/pip.conf", "/usr/local/share/ca-certificates")
 # What says how packages are had here: indexes, proxies and certificates.
 SETTINGS = re.compile(r"(PIP_|UV_|SSL_CERT_)\w+$|\w+_(CA_BUNDLE|PROXY|proxy)$")
@@ -68,21 +69,6 @@ def system_path() -> str:
     return os.environ.get("PATH", "") + ":/usr/sbin:/sbin"
 
 
-def package_sources() -> dict[str, str]:
-    """Where this machine's apt has Debian's own releases from, by their names."""
-    wanted = "$(ORIGIN) $(COMPONENT) $(CODENAME) $(REPO_URI)"
-    listed = run(["apt-get", "indextargets", "--format", wanted, "Created-By: Packages"], 60)
-    rows = [line.split() for line in listed.splitlines() if line.startswith("Debian main ")]
-    return {name: address for _, _, name, address in rows}
-
-
-def proxies() -> dict[str, str]:
-    """Those that apt alone knows, for debootstrap."""
-    told = {f"{kind}_proxy": run(["apt-config", "dump", "--format", "%v%n", f"Acquire::{kind}::Proxy"], 60).strip()
-            for kind in ("http", "https")}
-    return {name: address for name, address in told.items() if address}
-
-
 def missing(program: str) -> bool:
     return shutil.which(program, path=system_path()) is None
 
@@ -90,12 +76,11 @@ def missing(program: str) -> bool:
 class Machine:
     """A fresh Debian in a folder, which gets its packages as this one does."""
 
-    def __init__(self, root: str, release: str, mirror: str) -> None:
+    def __init__(self, root: str, release: str) -> None:
         self.root = root
-        run(["debootstrap", "--variant=minbase", "--include=ca-certificates,sudo", release, root, mirror], MAKE_S,
-            {**os.environ, **proxies(), "PATH": system_path()})
+        debian.bootstrap(root, release, "ca-certificates", "sudo")
         self.settings = {name: value for name, value in os.environ.items() if SETTINGS.match(name)}
-        for path in [*NETWORK, *self.apt_settings(), *self.settings.values()]:
+        for path in [*NETWORK, *self.settings.values()]:
             self.carry(path)
         self.holder = subprocess.Popen([*OWN, "/bin/bash", "-c", ENTER, "enter", root], stdout=subprocess.PIPE)
         assert self.holder.stdout and self.holder.stdout.readline() == b"started\n"
@@ -114,16 +99,6 @@ class Machine:
         self.holder.kill()
         self.holder.communicate()
 
-    @staticmethod
-    def apt_settings() -> Iterator[str]:
-        """How packages are fetched; nothing that runs programs of this machine."""
-        for name in os.listdir(APT):
-            path = os.path.join(APT, name)
-            with open(path, errors="replace") as file:
-                text = file.read()
-            if "Acquire::" in text and "Invoke" not in text:
-                yield path
-
     def carry(self, path: str) -> None:
         if os.path.isabs(path) and os.path.exists(path):
             os.makedirs(os.path.dirname(self.root + path), exist_ok=True)
@@ -141,15 +116,13 @@ def machine(release: str) -> Iterator[Machine]:
         pytest.skip("only root can make a Debian in a folder")
     if missing("debootstrap"):
         pytest.skip("debootstrap is not installed (Debian's package of that name)")
-    sources = package_sources()
-    here = next((name for name in RELEASES if name in sources), None)
-    if here is None:
+    if platform.freedesktop_os_release().get("VERSION_CODENAME") not in RELEASES:
         pytest.skip("this is neither Debian 12 nor 13")
     # Not among the other temporary files: those may lie in memory, or where there can be no devices.
     os.makedirs(os.path.join(ROOT, "build"), exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="debian-", dir=os.path.join(ROOT, "build")) as folder:
         os.chmod(folder, 0o755)  # as / is
-        made = Machine(folder, release, sources[here])
+        made = Machine(folder, release)
         try:
             yield made
         finally:
@@ -185,17 +158,17 @@ def boot_and_use(machine: Machine, server: gitserver.GitServer, mirror: Index) -
 
 
 @pytest.mark.skipif(bool(gitserver.missing()), reason=str(gitserver.missing()))
-@pytest.mark.skipif(not find_prefix("3.9") or not find_prefix("3.11"), reason="serves Python 3.9 and 3.11 of pyenv")
+@pytest.mark.skipif(not all(map(find_prefix, ("3.9", "3.11", REQUIRED))), reason="serves Pythons of pyenv")
 @pytest.mark.parametrize("release", RELEASES)
-def test_the_first_command_is_enough(machine: Machine, tmp_path: Path) -> None:
+def test_both_commands_work(machine: Machine, tmp_path: Path) -> None:
     with gitserver.GitServer(tmp_path) as server, Index() as mirror:
         for version in "3.9", "3.11":
             serve_python(mirror, version)
         boot_and_use(machine, server, mirror)
 
-
-@pytest.mark.parametrize("release", ["trixie"])
-def test_the_quick_tests_pass(machine: Machine) -> None:
-    said = machine.run("./boot.sh test")
+        serve_python(mirror, REQUIRED)
+        shutil.rmtree(machine.root + "/home/ana/.local/share/testmesh-pythons")  # it remembers failed downloads
+        Path(machine.root + "/etc/pythons.json").write_text(list_downloads(mirror, REQUIRED))
+        said = machine.run("./boot.sh test", UV_PYTHON_DOWNLOADS_JSON_URL="/etc/pythons.json")
     print(said)
     assert re.search(r"^\d{4} passed, 0 failed, \d+ skipped$", said, re.M)

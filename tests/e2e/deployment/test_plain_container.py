@@ -2,11 +2,13 @@
 
 import re
 import shutil
+import sys
 from pathlib import Path
 
 import container
 import pytest
 from node import ROOT, SANITIZED
+from required_python import REQUIRED
 
 pytestmark = [pytest.mark.soak, pytest.mark.skipif(SANITIZED, reason="builds its own program, without sanitizers")]
 
@@ -27,6 +29,10 @@ def test_both_commands_work_without_a_sandbox(tmp_path: Path, tmp_path_factory: 
         used = debian.run("cd testmesh\n" + re.sub(r".*(OWNER|/ID).*", "", commands))
         assert '"calculator":{"%passed":100,"%failed":0,"nota":20,' in used, used
 
+        # As if it had been downloaded, which test_other_debian.py tries.
+        prefix = Path(sys.base_prefix).resolve()
+        debian.run(f"mkdir -p {prefix.parent}; ln -s {prefix}/bin/python{REQUIRED} /usr/local/bin")
+        debian.put(prefix, str(prefix))
         said = debian.run("cd testmesh; ./boot.sh test; ./boot.sh stop")
         print(said)
         assert re.search(r"^\d{4} passed, 0 failed, \d+ skipped$", said, re.M)

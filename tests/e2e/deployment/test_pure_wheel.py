@@ -92,10 +92,16 @@ def test_beside_pytest_6(site: pathlib.Path, tmp_path: pathlib.Path) -> None:
     assert done.returncode == 4 and "needs pytest 7 or later" in done.stderr, done
 
 
-@pytest.mark.soak
-def test_a_build_without_a_compiler_falls_back_to_it(tmp_path: pathlib.Path) -> None:
-    pip("wheel", "--no-deps", "--wheel-dir", tmp_path, f"-Cbuild-dir={tmp_path}/build", ROOT, CC="/bin/false")
-    assert list(tmp_path.glob("testmesh-*-py3-none-any.whl"))
+@pytest.mark.parametrize("variables, cause", [
+    ({"CC": "/bin/false"}, "it needs GCC 16 or clang 22, and /bin/false is neither."),
+    pytest.param({"PKG_CONFIG_LIBDIR": "/none"}, "it needs the libraries and headers of libarchive, libcurl, ",
+                 marks=pytest.mark.soak)], ids=["compiler", "libraries"])
+def test_a_failed_build_falls_back_to_it_and_says_why(tmp_path: pathlib.Path, variables: dict[str, str],
+                                                      cause: str) -> None:
+    pip("wheel", "--no-deps", "--wheel-dir", tmp_path, f"-Cbuild-dir={tmp_path}/build", ROOT, **variables)
+    (wheel,) = tmp_path.glob("testmesh-*-py3-none-any.whl")
+    done = python(install(wheel, "linux_x86_64", tmp_path / "site"), tmp_path, "-m", "testmesh", PATH="")
+    assert done.returncode == 4 and cause in done.stderr, done
 
 
 class Redirect(http.server.BaseHTTPRequestHandler):
