@@ -95,7 +95,7 @@ struct offered {
     bool is_sought;
     bool has_failed;
     struct offered *next;
-    uint64_t tickets[];
+    uint64_t tickets[] __attribute__((counted_by(count)));
 };
 
 static void end_offered(struct offered *offered_owned)

@@ -19,7 +19,7 @@ struct evconnlistener;
 struct frame {
     TAILQ_ENTRY(frame) links;
     size_t len;
-    uint8_t bytes[];
+    uint8_t bytes[] __attribute__((counted_by(len)));
 };
 
 /* All that there is with one node. At most one of connect, dial and timer's wait goes on at a time,

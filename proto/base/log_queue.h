@@ -14,7 +14,7 @@ struct log_entry {
     struct log_entry *next;
     int fd; /* its destination */
     size_t len;
-    char text[];
+    char text[] __attribute__((counted_by(len)));
 };
 
 /* Zeros are an empty queue. */

@@ -2,6 +2,7 @@
 
 #include "proto/base/mem.h"
 
+#include <stdckdint.h>
 #include <string.h>
 #include <strings.h>
 
@@ -28,8 +29,7 @@ static const char *read_digits(const char *text, uint64_t *out)
         return NULL;
     uint64_t value = 0;
     for (; *text >= '0' && *text <= '9'; text++) {
-        if (__builtin_mul_overflow(value, UINT64_C(10), &value) ||
-            __builtin_add_overflow(value, (uint64_t)(*text - '0'), &value))
+        if (ckd_mul(&value, value, 10) || ckd_add(&value, value, *text - '0'))
             return NULL;
     }
     *out = value;
@@ -61,7 +61,7 @@ static bool read_unit(const char *text, const struct unit *units, size_t count, 
         return false;
     for (size_t i = 0; i < count; i++) {
         if (strcasecmp(rest, units[i].name) == 0)
-            return !__builtin_mul_overflow(value, units[i].factor, out) && *out <= INT64_MAX;
+            return !ckd_mul(out, value, units[i].factor) && *out <= INT64_MAX;
     }
     return false;
 }

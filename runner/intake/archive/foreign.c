@@ -8,6 +8,7 @@
 #include <archive_entry.h>
 #include <errno.h>
 #include <locale.h>
+#include <stdckdint.h>
 #include <string.h>
 
 #define BUFFER_BYTES     ((size_t)64 << 10)
@@ -80,7 +81,7 @@ static la_int64_t on_seek(struct archive *reader, void *arg, la_int64_t offset, 
                                            : (la_int64_t)self->source->size;
     la_int64_t to;
     (void)reader;
-    if (__builtin_add_overflow(from, offset, &to) || to < 0 || (uint64_t)to > self->source->size)
+    if (ckd_add(&to, from, offset) || to < 0 || (uint64_t)to > self->source->size)
         return ARCHIVE_FATAL;
     self->at = (uint64_t)to;
     return to;

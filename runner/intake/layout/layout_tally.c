@@ -7,6 +7,7 @@
 #include "runner/intake/layout/wanted.h"
 
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <string.h>
 
 #define MIB             20
@@ -40,7 +41,7 @@ static void count_entry(struct tally *self, struct layout_project *project,
     project->has_autograder |= strcmp(base, WANTED_AUTOGRADER) == 0;
     documents_note(&project->documents, base);
     /* Sizes are declared by strangers: a sum that would wrap stays at the top. */
-    if (__builtin_add_overflow(project->size_bytes, entry->size_bytes, &project->size_bytes))
+    if (ckd_add(&project->size_bytes, project->size_bytes, entry->size_bytes))
         project->size_bytes = UINT64_MAX;
     if (entry->kind == ARCHIVE_SPECIAL)
         layout_project_fail(project, "special-file",
