@@ -8,8 +8,6 @@
 #include "proto/base/buf.h"
 #include "proto/base/json.h"
 
-#include <stdbool.h>
-
 /* Returns the number of lines that captured_put() needs to show everything. */
 size_t captured_count_lines(const json_t *test);
 

@@ -6,7 +6,6 @@
 #include "proto/base/err.h"
 #include "proto/base/opt.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

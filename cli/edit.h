@@ -8,11 +8,10 @@
 #define EDIT_DRY_RUN_LINE "dry run: nothing was changed\n"
 
 #define EDIT_DRY_RUN_ROW(type_)                                                                    \
-    {                                                                                              \
-        .flag = "dry-run", .type = OPT_BOOL,                                                       \
-        .help = "Show whose marks in the assignment would change, and change nothing",             \
-        .offset = offsetof(type_, is_dry_run)                                                      \
-    }
+    {.flag = "dry-run",                                                                            \
+     .type = OPT_BOOL,                                                                             \
+     .help = "Show whose marks in the assignment would change, and change nothing",                \
+     .offset = offsetof(type_, is_dry_run)}
 
 /* Sends `request`, whose path is relative to the evaluation or assignment `id`. Returns the owned
  * response, or NULL. */

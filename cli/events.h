@@ -8,7 +8,6 @@
 
 #include "proto/base/buf.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct events {

@@ -4,8 +4,6 @@
 
 #include "proto/base/buf.h"
 
-#include <stdbool.h>
-
 #define FAILURE_TEXT_INDENT "         "
 
 /* Appends the first line of `text`, indented and made safe. Returns whether that line is whole. */

@@ -4,7 +4,6 @@
 #ifndef CLI_GITIGNORE_H
 #define CLI_GITIGNORE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The patterns in force in one folder, by rising precedence. A zeroed one is empty. */

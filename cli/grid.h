@@ -8,7 +8,6 @@
 #include "proto/base/err.h"
 #include "proto/base/json.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* One project, with a letter for each test: `.` passed, `F` failed, `E` error, `s` skipped, `x`

@@ -9,47 +9,53 @@
 
 /* Option rows that these commands share. Each fills a field of the options struct `type_`. */
 #define INSTRUCTOR_SOLUTION_ROW(type_)                                                             \
-    {                                                                                              \
-        .flag = "solution", .type = OPT_LIST, .metavar = "PATH",                                   \
-        .help = "Your solution, on which the tests are checked; it never gets into a student's "   \
-                "project. A folder, an archive, or single files",                                  \
-        .offset = offsetof(type_, solution)                                                        \
-    }
+    {.flag = "solution",                                                                           \
+     .type = OPT_LIST,                                                                             \
+     .metavar = "PATH",                                                                            \
+     .help = "Your solution, on which the tests are checked; it never gets into a student's "      \
+             "project. A folder, an archive, or single files",                                     \
+     .offset = offsetof(type_, solution)}
 
 #define INSTRUCTOR_TEST_TIMEOUT_ROW(type_, condition_)                                             \
-    {                                                                                              \
-        .flag = "test-timeout", .type = OPT_DURATION, .fallback = "0",                             \
-        .zero_word = condition_ "from testmesh.ini, else 30s", .min = 1000, .max = 86400000,       \
-        .help = "Time limit of one test", .offset = offsetof(type_, test_timeout_ms)               \
-    }
+    {.flag = "test-timeout",                                                                       \
+     .type = OPT_DURATION,                                                                         \
+     .fallback = "0",                                                                              \
+     .zero_word = condition_ "from testmesh.ini, else 30s",                                        \
+     .min = 1000,                                                                                  \
+     .max = 86400000,                                                                              \
+     .help = "Time limit of one test",                                                             \
+     .offset = offsetof(type_, test_timeout_ms)}
 
 #define INSTRUCTOR_SCALE_ROW(type_)                                                                \
-    {                                                                                              \
-        .flag = "scale", .type = OPT_INT, .fallback = "0", .zero_word = "20", .min = 1,            \
-        .max = 1000, .help = "The maximum mark", .offset = offsetof(type_, scale)                  \
-    }
+    {.flag = "scale",                                                                              \
+     .type = OPT_INT,                                                                              \
+     .fallback = "0",                                                                              \
+     .zero_word = "20",                                                                            \
+     .min = 1,                                                                                     \
+     .max = 1000,                                                                                  \
+     .help = "The maximum mark",                                                                   \
+     .offset = offsetof(type_, scale)}
 
 #define INSTRUCTOR_TRUST_ROW(type_)                                                                \
-    {                                                                                              \
-        .flag = "trust-tests", .type = OPT_BOOL,                                                   \
-        .help = "Give marks even if the tests or the solution lack a package, your module "        \
-                "replaces the students', your files seem misplaced, or everybody gets full marks", \
-        .offset = offsetof(type_, trusts_tests)                                                    \
-    }
+    {.flag = "trust-tests",                                                                        \
+     .type = OPT_BOOL,                                                                             \
+     .help = "Give marks even if the tests or the solution lack a package, your module "           \
+             "replaces the students', your files seem misplaced, or everybody gets full marks",    \
+     .offset = offsetof(type_, trusts_tests)}
 
 #define INSTRUCTOR_FORCE_ROW(type_)                                                                \
-    {                                                                                              \
-        .flag = "force", .type = OPT_BOOL,                                                         \
-        .help = "Go ahead although the node has refused the command as a likely mistake",          \
-        .offset = offsetof(type_, is_forced)                                                       \
-    }
+    {.flag = "force",                                                                              \
+     .type = OPT_BOOL,                                                                             \
+     .help = "Go ahead although the node has refused the command as a likely mistake",             \
+     .offset = offsetof(type_, is_forced)}
 
 #define INSTRUCTOR_PYTHON_ROW(type_)                                                               \
-    {                                                                                              \
-        .flag = "python", .type = OPT_STRING, .metavar = "VERSION", .refuses_repeat = true,        \
-        .help = "The version of Python that must run the tests, such as 3.13",                     \
-        .offset = offsetof(type_, python)                                                          \
-    }
+    {.flag = "python",                                                                             \
+     .type = OPT_STRING,                                                                           \
+     .metavar = "VERSION",                                                                         \
+     .refuses_repeat = true,                                                                       \
+     .help = "The version of Python that must run the tests, such as 3.13",                        \
+     .offset = offsetof(type_, python)}
 
 struct instructor {
     struct solution solution;

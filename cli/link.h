@@ -3,7 +3,6 @@
 #ifndef CLI_LINK_H
 #define CLI_LINK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Returns true for "https://…", "ssh://…", "git@host:…" and the like, and for "host.org/owner/name"

@@ -8,7 +8,6 @@
 #include "proto/base/json.h"
 #include "proto/base/message.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,12 +7,12 @@
 #include "proto/base/opt.h"
 
 #define SECRETS_ROW(options)                                                                       \
-    {                                                                                              \
-        .flag = "env", .type = OPT_LIST, .metavar = "NAME[=VALUE]",                                \
-        .help = "A secret environment variable for the tests; without a value, that of this "      \
-                "shell",                                                                           \
-        .offset = offsetof(options, env)                                                           \
-    }
+    {.flag = "env",                                                                                \
+     .type = OPT_LIST,                                                                             \
+     .metavar = "NAME[=VALUE]",                                                                    \
+     .help = "A secret environment variable for the tests; without a value, that of this "         \
+             "shell",                                                                              \
+     .offset = offsetof(options, env)}
 
 /* Appends the JSON, or nothing for an empty list. Warns on standard error if `http` would send it
  * to another machine unencrypted. Errors: ERR_INVALID for a NAME without a value that is not set in

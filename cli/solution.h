@@ -6,8 +6,6 @@
 #include "proto/base/err.h"
 #include "proto/base/opt.h"
 
-#include <stdbool.h>
-
 enum solution_form {
     SOLUTION_NOT_SENT, /* there is none, or the node extracts it from the uploaded tests */
     SOLUTION_ARCHIVE,  /* one archive */

@@ -11,16 +11,15 @@
 #include "proto/base/err.h"
 #include "proto/base/opt.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define WITHHELD_INCLUDE_ROW(options)                                                              \
-    {                                                                                              \
-        .flag = "include", .type = OPT_LIST, .metavar = "GLOB",                                    \
-        .help = "Also send these files or folders, although git ignores them or they look like "   \
-                "secrets",                                                                         \
-        .offset = offsetof(options, included)                                                      \
-    }
+    {.flag = "include",                                                                            \
+     .type = OPT_LIST,                                                                             \
+     .metavar = "GLOB",                                                                            \
+     .help = "Also send these files or folders, although git ignores them or they look like "      \
+             "secrets",                                                                            \
+     .offset = offsetof(options, included)}
 
 /* The facts about an upload whose projects run their own tests. */
 struct withheld_spec {

@@ -15,7 +15,6 @@
 
 #include "proto/base/rand.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

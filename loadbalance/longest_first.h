@@ -8,7 +8,6 @@
 #ifndef LOADBALANCE_LONGEST_FIRST_H
 #define LOADBALANCE_LONGEST_FIRST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 #ifndef LOADBALANCE_PLACEMENT_H
 #define LOADBALANCE_PLACEMENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

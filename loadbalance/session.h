@@ -11,7 +11,6 @@
 #ifndef LOADBALANCE_SESSION_H
 #define LOADBALANCE_SESSION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SESSION_START_MS     150 /* The assumed start-up time before one is measured. */

@@ -7,7 +7,6 @@
 #ifndef NODE_EARLY_H
 #define NODE_EARLY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct early;

@@ -13,7 +13,6 @@
 #include "proto/base/err.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct event_base;

@@ -5,14 +5,17 @@ code is 1.
 
     python3 tests/lint.py                      what is new since the first release, committed or not
     python3 tests/lint.py --since main         what is new since another commit
+    python3 tests/lint.py --full               clang-tidy also reads the sources that have not changed since TIDIED
 """
 from __future__ import annotations
 
 import argparse
 import concurrent.futures
 import filecmp
+import functools
 import json
 import os
+import pathlib
 import re
 import shutil
 import subprocess
@@ -22,11 +25,16 @@ from typing import Iterable, NamedTuple
 from run import BUILD, ROOT, ensure_venv, run_command
 
 FIRST_RELEASE = "e463c74d35e7a0f5ff452d78557295a4e1300930"
+# `--full` had no findings at this commit. Advance it when clang-tidy has come to read many files.
+TIDIED = "bdfc775464af"
+INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.M)
+TIDY_SETTINGS = {".clang-tidy", "tests/.clang-tidy", "cmake/flags.cmake", "deps/debian-lint.txt"}  # of every source
 LIMIT_S = 300  # of one program
 FINDING = re.compile(r"(?P<file>[^\s:][^:]*):\d+:(?:\d+:)? (?!note:)")
 UNFORMATTED = re.compile(r"^\[warn\] (\S+)$", re.M)  # Prettier names only the file
 # The analyser follows a function's paths up to a bound; this one finds nearly the same in a third of the time.
 ANALYSER = ["--extra-arg=" + word for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=60000")]
+ANALYSER += ["--extra-arg=-D__builtin_c23_va_start=__builtin_va_start"]  # It does not know C23's va_start.
 
 
 class Skipped(Exception):
@@ -72,6 +80,31 @@ def added_files(root: str, since: str) -> list[str]:
     return sorted({file for file in added if moved.get(file) not in old})
 
 
+def changed_sources(root: str, sources: list[str], since: str) -> list[str]:
+    """The sources that differ from a commit, themselves or in a file that they include. All, without that commit."""
+    try:
+        changed = {*git(root, "diff", "-z", "--name-only", "--no-renames", since),
+                   *git(root, "ls-files", "-z", "--others", "--exclude-standard")}
+    except Skipped:
+        return sources
+
+    @functools.cache
+    def includes(file: str) -> set[str]:
+        """A name is relative to the file's folder or to the root, so each gives two paths."""
+        path = pathlib.Path(root, file)
+        names = INCLUDE.findall(path.read_text("utf-8")) if path.is_file() else []
+        return {*names, *(os.path.normpath(os.path.join(os.path.dirname(file), name)) for name in names)}
+
+    def inputs(source: str) -> set[str]:
+        found, new = set(TIDY_SETTINGS), {source}
+        while new:
+            found |= new
+            new = set().union(*map(includes, new)) - found
+        return found
+
+    return [source for source in sources if inputs(source) & changed]
+
+
 def by_folder(files: Iterable[str]) -> list[list[str]]:
     """The files of each folder: their modules find each other, and two folders may have one of the same name."""
     folders: dict[str, list[str]] = {}
@@ -106,20 +139,19 @@ def prettier(files: list[str]) -> list[str]:
     return [os.path.join(ensure_node_modules(), ".bin", "prettier"), "--check", "--no-color", *files]
 
 
-def plan(files: list[str], tools: str, compile_commands: str) -> list[Check]:
-    """Who looks at which files; clang-tidy sees headers through the sources that include them."""
+def plan(files: list[str], sources: list[str], tools: str, compile_commands: str) -> list[Check]:
+    """The checks of the files. clang-tidy reads only the `sources`, and the headers that these include."""
     in_c = [file for file in files if file.endswith((".c", ".h"))]
-    sources = [file for file in in_c if file.endswith(".c")]
     in_python = [file for file in files if file.endswith(".py")]
     typed = [file for file in in_python if not file.startswith("tests/")]
     scripts = [file for file in files if file.endswith(".js") and not file.endswith(".min.js")]  # not vendored code
     in_web = scripts + [file for file in files if file.endswith(".css")]
     only = "--line-filter=" + json.dumps([{"name": file} for file in in_c])
-    tidy = ["clang-tidy", "-p", compile_commands, "--quiet", "--header-filter=.*", only, *ANALYSER]
+    tidy = ["clang-tidy-22", "-p", compile_commands, "--quiet", "--header-filter=.*", only, *ANALYSER]
     # One at a time: all runs write to one cache, and two folders may have modules of the same name.
     mypy = ["flock", tools, os.path.join(tools, "mypy"), "--cache-dir", os.path.join(BUILD, "mypy")]
     return [check for check in (
-        Check("clang-format", in_c, [["clang-format", "--dry-run", *in_c]]),
+        Check("clang-format", in_c, [["clang-format-22", "--dry-run", *in_c]]),
         Check("unbounded", in_c, [[sys.executable, os.path.join(ROOT, "tests", "unbounded.py"), *in_c]]),
         Check("ruff", in_python, [[os.path.join(tools, "ruff"), "check", "--no-cache", "--output-format=concise",
                                    *in_python]]),
@@ -149,6 +181,9 @@ def run_check(check: Check, root: str, pool: concurrent.futures.Executor) -> lis
 def main(argv: list[str]) -> int:
     parser = argparse.ArgumentParser(description="Checks the files that are new since the first release.")
     parser.add_argument("--since", default=FIRST_RELEASE, metavar="COMMIT", help="what is new since another commit")
+    parser.add_argument("--tidied", default=TIDIED, metavar="COMMIT",
+                        help="clang-tidy reads the sources that have changed since this commit")
+    parser.add_argument("--full", action="store_true", help="clang-tidy reads all sources")
     parser.add_argument("--root", default=ROOT, metavar="FOLDER", help="another repository, with settings of its own")
     parser.add_argument("--debug", default=os.path.join(BUILD, "debug"), metavar="FOLDER",
                         help="the build whose compile_commands.json clang-tidy reads")
@@ -158,10 +193,13 @@ def main(argv: list[str]) -> int:
     except Skipped as error:
         print(f"lint: skipped: {error}")
         return 0
+    sources = [file for file in files if file.endswith(".c")]
+    if not options.full:
+        sources = changed_sources(options.root, sources, options.tidied)
     tools = os.path.dirname(ensure_venv("lint-venv", "python-lint.txt", "python-tests.txt", "python-ci.txt"))
     count = 0
     with concurrent.futures.ThreadPoolExecutor(int(os.environ.get("TESTMESH_JOBS") or os.cpu_count() or 1)) as pool:
-        for check in plan(files, tools, os.path.abspath(options.debug)):
+        for check in plan(files, sources, tools, os.path.abspath(options.debug)):
             found = run_check(check, os.path.realpath(options.root), pool)
             count += len(found)
             print("\n".join([*found, f"{check.name}: {len(check.files)} files, {len(found)} findings"]), flush=True)

@@ -53,10 +53,11 @@ struct assignment_options {
 };
 
 #define TEXT_ROW(flag_, member_, metavar_, help_)                                                  \
-    {                                                                                              \
-        .flag = (flag_), .type = OPT_STRING, .metavar = (metavar_), .help = (help_),               \
-        .offset = offsetof(struct assignment_options, member_)                                     \
-    }
+    {.flag = (flag_),                                                                              \
+     .type = OPT_STRING,                                                                           \
+     .metavar = (metavar_),                                                                        \
+     .help = (help_),                                                                              \
+     .offset = offsetof(struct assignment_options, member_)}
 
 static const struct opt_row rows[] = {
     VERB_NODE_ROW(struct assignment_options),

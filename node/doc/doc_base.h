@@ -11,8 +11,6 @@
 
 #include "proto/base/hash.h"
 
-#include <stdbool.h>
-
 struct delta;
 struct doc;
 

@@ -8,7 +8,6 @@
 #ifndef NODE_DOC_DOC_FACTS_H
 #define NODE_DOC_DOC_FACTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -69,6 +69,7 @@ static bool is_name_selected(const char *selector, const char *function)
     size_t len = strlen(selector);
     for (const char *at = function; at; at = strstr(at, "::"), at = at ? at + 2 : NULL) {
         if (strncmp(at, selector, len) == 0 &&
+            /* NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): len bytes have matched */
             (at[len] == '\0' || at[len] == '[' || strncmp(at + len, "::", 2) == 0))
             return true;
         if (strcspn(at, "[") < strcspn(at, ":"))

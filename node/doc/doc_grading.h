@@ -12,7 +12,6 @@
 #include "node/doc/rules.h"
 #include "proto/base/setting.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef NODE_DOC_DOC_HAND_IN_H
 #define NODE_DOC_DOC_HAND_IN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct json_out;

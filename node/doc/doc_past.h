@@ -12,7 +12,6 @@
 #ifndef NODE_DOC_DOC_PAST_H
 #define NODE_DOC_DOC_PAST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef NODE_DOC_DOC_SEARCH_H
 #define NODE_DOC_DOC_SEARCH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,6 @@
 
 #include "proto/base/repair.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

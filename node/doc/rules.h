@@ -10,7 +10,6 @@
 #ifndef NODE_DOC_RULES_H
 #define NODE_DOC_RULES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct doc_grading;

@@ -114,7 +114,9 @@ static void on_fetched(void *arg, struct blob_checked *result)
 static void advance_request(struct request *self, uint64_t peer, const struct wire_parcel *response)
 {
     struct seek_event event = {.now_ms = clock_mono_ms(), .peer = peer, .state = response->state};
-    switch (self->is_fetching ? SEEK_WAIT : seek_step(&self->seek, &event)) {
+    if (self->is_fetching)
+        return;
+    switch (seek_step(&self->seek, &event)) {
     case SEEK_WAIT:
         break;
     case SEEK_ASK:

@@ -11,7 +11,6 @@
 #include "proto/base/credit.h"
 #include "proto/base/hash.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 
 #include "proto/base/str.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -8,7 +8,6 @@
 
 #include "node/doc/doc_grading.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* A part of the message or traceback, without a terminating zero. `at` is NULL if it is unset. */

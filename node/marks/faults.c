@@ -40,6 +40,7 @@ static uint64_t hash_function_name(const struct matrix *matrix, uint32_t test)
 
 static void add_test(struct fault *fault, uint32_t test)
 {
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): the table has this fault */
     array_append(fault->tests, fault->test_count, fault->test_capacity, test);
 }
 

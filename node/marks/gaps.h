@@ -42,7 +42,7 @@ struct gaps {
     bool has[GAP_KINDS];
     struct gaps_attempt attempt;
 };
-_Static_assert(sizeof(struct gaps) == GAP_KINDS + 12, "tags would hash padding");
+static_assert(sizeof(struct gaps) == GAP_KINDS + 12, "tags would hash padding");
 
 /* The data that a node lacks or may lack. */
 struct gap_causes {

@@ -10,7 +10,6 @@
 
 #include "proto/base/buf.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SEEN_EMPTY 0 /* the digest of an empty value, and of no other */

@@ -155,7 +155,7 @@ static void apply_agent_effect(struct mesh *self, const struct agent_effect *eff
                                 &(struct work_ending){.work = effect->work, .end = WORK_REFUSED});
             break;
         }
-        __attribute__((fallthrough));
+        [[fallthrough]];
     case AGENT_GIVE_SLOT:
         to = step_effect(self, effect->kind == AGENT_START ? MESH_START : MESH_GIVE_SLOT);
         to->work = effect->work;

@@ -13,7 +13,6 @@
 #ifndef NODE_PREPARE_HEALTH_H
 #define NODE_PREPARE_HEALTH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define HEALTH_RUN_EVERY_MS 60000

@@ -10,7 +10,6 @@
 
 #include "proto/wire/work.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum order_row {

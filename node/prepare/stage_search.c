@@ -189,7 +189,7 @@ static enum stage_result plan_batches(struct prepare_work *work)
     uint32_t size = choose_batch_size(work);
     uint32_t rounds = work->search.rounds;
     size_t count = (rounds + size - 1) / size;
-    owned_mem char(*names)[DOC_BATCH_PATH] = mem_new_array(count, sizeof *names);
+    owned_mem char (*names)[DOC_BATCH_PATH] = mem_new_array(count, sizeof *names);
     owned_mem char **paths = mem_new_array(count, sizeof *paths);
     for (size_t i = 0; i < count; i++) {
         uint32_t first = (uint32_t)i * size + 1;

@@ -9,8 +9,6 @@
 #include "proto/base/buf.h"
 #include "proto/base/err.h"
 
-#include <stdbool.h>
-
 #define VARIABLES_BYTES    32768 /* the limit for all names and values; equals WIRE_ENV_MAX */
 #define VARIABLES_MAX      128   /* the limit on their number; equals DOC_WORDS_MAX */
 #define VARIABLES_MASK_MIN 8     /* shorter values are not masked: they would match everywhere */

@@ -6,7 +6,6 @@
 #ifndef NODE_REPORT_CHANGES_H
 #define NODE_REPORT_CHANGES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,10 +8,10 @@
 #include <string.h>
 
 #define LOG_KIND(extension)                                                                        \
-    {                                                                                              \
-        .ext = (extension), .type = "text/plain; charset=utf-8", .reason = LOG_NOT_FOUND,          \
-        .message = "no reachable node has the log"                                                 \
-    }
+    {.ext = (extension),                                                                           \
+     .type = "text/plain; charset=utf-8",                                                          \
+     .reason = LOG_NOT_FOUND,                                                                      \
+     .message = "no reachable node has the log"}
 
 /* Returns the module that the path names. On failure, sends the error response and returns NULL. */
 static const struct summary_module *find_module(const struct request *request,

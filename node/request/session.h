@@ -18,7 +18,6 @@
 
 #include "proto/base/hash.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SESSION_COOKIE "testmesh"

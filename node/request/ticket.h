@@ -11,7 +11,6 @@
 
 #include "proto/wire/keys.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TICKET_TEXT      65 /* with the terminating zero */

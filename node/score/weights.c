@@ -430,6 +430,7 @@ static void weigh_functions(struct weights *self, uint32_t index)
     const struct group group = {{module}, 1, module_points(self->grading, index, true)};
     bool has_projects = false;
     for (size_t i = 0; i < module->count; i++)
+        /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): the module has a function */
         has_projects = has_projects || self->functions[module->first + i].row_count > 0;
     for (size_t i = 0; i < module->count; i++) {
         count_function(self, &self->functions[module->first + i], has_projects);

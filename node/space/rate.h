@@ -3,7 +3,6 @@
 #ifndef NODE_SPACE_RATE_H
 #define NODE_SPACE_RATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/time.h>
 

@@ -7,7 +7,6 @@
 #ifndef NODE_SPACE_WATERMARK_H
 #define NODE_SPACE_WATERMARK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct disk_space {

@@ -80,6 +80,7 @@ static int copy_file(const char *from, const char *to, struct err *err)
     owned_fd int out = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     int rc = out < 0 ? err_set(err, ERR_IO, "create %s: %m", tmp) : copy_bytes(in, out, to, err);
     const struct timespec times[2] = {source.st_atim, source.st_mtim};
+    /* NOLINTNEXTLINE(*.StdCLibraryFunctions): rc is not 0 if open() has failed */
     if (rc == 0 && (futimens(out, times) || fsync(out) || rename(tmp, to)))
         rc = err_set(err, ERR_IO, "write %s: %m", to);
     return rc ? rc : file_sync_dir(folder, err);

@@ -4,7 +4,6 @@
 #ifndef NODE_STORE_EVICTION_H
 #define NODE_STORE_EVICTION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

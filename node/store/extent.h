@@ -9,7 +9,6 @@
 
 #include "proto/base/buf.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define EXTENT_FILE  "log.end"

@@ -5,8 +5,6 @@
 
 #include "proto/base/hash.h"
 
-#include <stdbool.h>
-
 struct id_set {
     uint64_t *ids; /* owned */
     size_t count, capacity;

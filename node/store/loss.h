@@ -6,8 +6,6 @@
 #include "proto/base/buf.h"
 #include "proto/base/hash.h"
 
-#include <stdbool.h>
-
 enum loss_kind {
     LOSS_OF_EVALUATION, /* the file of a final result */
     LOSS_OF_BLOB,       /* sources, outputs or test details; marks are not affected */

@@ -3,8 +3,6 @@
 #ifndef NODE_STORE_PROBE_H
 #define NODE_STORE_PROBE_H
 
-#include <stdbool.h>
-
 struct store;
 
 /* Says whether the disk of `dir`, which need not exist, lacks that room. Any other fault gives

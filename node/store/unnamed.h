@@ -9,8 +9,6 @@
 
 #include "proto/base/hash.h"
 
-#include <stdbool.h>
-
 #define UNNAMED_FOR_S 3600
 
 struct unnamed_blob;

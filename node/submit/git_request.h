@@ -11,7 +11,6 @@
 #include "proto/base/err.h"
 #include "proto/base/hash.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define GIT_REQUEST_MAX  ((size_t)1 << 20) /* bytes of JSON */

@@ -24,7 +24,7 @@
 /* The ballot (a leader's term) of copied plans and results, which no leader of the rerun
  * produced. */
 #define NO_LEADER_BALLOT ((struct ballot){.epoch = 1})
-#define VERSIONS_LOST    "the earlier versions of its packages could not be kept, and are chosen again"
+#define VERSIONS_LOST "the earlier versions of its packages could not be kept, and are chosen again"
 #define OLDER_RESULTS                                                                              \
     "every project runs again, because an older release has made the earlier results"
 #define NO_EFFECT " has no effect: a rerun keeps the earlier value; upload again to change it"

@@ -10,7 +10,6 @@
 #ifndef NODE_SUBMIT_UNPACK_QUEUE_H
 #define NODE_SUBMIT_UNPACK_QUEUE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define UNPACK_LARGE_BYTES (8u << 20)

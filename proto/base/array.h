@@ -12,9 +12,8 @@
  * invalid. */
 #define array_append(items, count, capacity, ...)                                                  \
     do {                                                                                           \
-        __typeof__(*(items)) appended_ = (__VA_ARGS__);                                            \
-        (items) =                                                                                  \
-            mem_grow((void *)(items), &(capacity), (count) + 1, sizeof(__typeof__(appended_)));    \
+        typeof(*(items)) appended_ = (__VA_ARGS__);                                                \
+        (items) = mem_grow((void *)(items), &(capacity), (count) + 1, sizeof(typeof(appended_)));  \
         (items)[(count)++] = appended_;                                                            \
     } while (0)
 

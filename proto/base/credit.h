@@ -4,7 +4,6 @@
 #ifndef BASE_CREDIT_H
 #define BASE_CREDIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define CREDIT_POINT INT64_C(1000000000)       /* points are counted in 1/CREDIT_POINT */

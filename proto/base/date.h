@@ -2,7 +2,6 @@
 #ifndef BASE_DATE_H
 #define BASE_DATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Reads a time since 1970 such as "2027-03-01 23:59" or "2027-03-01T23:59:00.5", as if it were UTC.

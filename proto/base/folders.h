@@ -6,7 +6,6 @@
 #ifndef PROTO_BASE_FOLDERS_H
 #define PROTO_BASE_FOLDERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* In the bundle of a link to a folder: the place for the rest of its repository. */

@@ -5,7 +5,6 @@
 #include "proto/base/mem.h"
 #include "proto/base/str.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 /* Common mistakes. `expected` and `found` are prefixes of the two parts of Jansson's text, so ""

@@ -6,8 +6,6 @@
 #ifndef PROTO_BASE_MESSAGE_H
 #define PROTO_BASE_MESSAGE_H
 
-#include <stdbool.h>
-
 enum message {
     MESSAGE_NONE,
 #define MESSAGE(name, code, meaning) MESSAGE_##name,

@@ -3,8 +3,6 @@
 #ifndef PROTO_BASE_OUTCOME_H
 #define PROTO_BASE_OUTCOME_H
 
-#include <stdbool.h>
-
 enum outcome {
     OUTCOME_NONE, /* not finished; never in a stored result */
     OUTCOME_PASSED,

@@ -3,8 +3,6 @@
 #ifndef BASE_PATH_H
 #define BASE_PATH_H
 
-#include <stdbool.h>
-
 /* Returns whether `path` is relative and stays below its starting folder: no component is empty,
  * "." or "..". */
 bool path_is_below(const char *path);

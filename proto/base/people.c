@@ -329,6 +329,7 @@ static bool has_several_spellings(const struct index *index, const struct list *
 {
     for (size_t at = index_find(index, key.plain); index_has(index, at, key.plain); at++) {
         const struct entry *entry = &index->entries[at];
+        /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): the index has this entry */
         if (!has_accents(entry->key) || are_distinct(&known->items[entry->person], sought))
             continue;
         if (has_accents(key) && key.spelled != entry->key.spelled)

@@ -4,7 +4,6 @@
 #ifndef PROTO_BASE_PEOPLE_H
 #define PROTO_BASE_PEOPLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

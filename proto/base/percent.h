@@ -4,8 +4,6 @@
 
 #include "proto/base/buf.h"
 
-#include <stdbool.h>
-
 /* Appends `text`, with an escape for each byte that is neither unreserved nor in `keep`. */
 void percent_encode(const char *text, const char *keep, struct buf *out);
 

@@ -2,7 +2,6 @@
 
 #include "proto/base/u64.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 struct periods periods_of(const struct period *items, size_t count)

@@ -4,7 +4,6 @@
 #ifndef BASE_PLACES_H
 #define BASE_PLACES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

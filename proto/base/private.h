@@ -2,7 +2,6 @@
 #ifndef BASE_PRIVATE_H
 #define BASE_PRIVATE_H
 
-#include <stdbool.h>
 #include <sys/stat.h>
 
 /* The end of a message about a file that is not private. */

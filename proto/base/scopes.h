@@ -5,7 +5,6 @@
 
 #include "proto/base/buf.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum scope {

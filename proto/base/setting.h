@@ -13,7 +13,6 @@
 
 #include "proto/base/json.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SETTING_DATE_TEXT       sizeof "2020-08-07"

@@ -11,7 +11,6 @@
 #ifndef PROTO_BASE_SLICES_H
 #define PROTO_BASE_SLICES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SLICES 64

@@ -3,7 +3,6 @@
 #ifndef BASE_STR_H
 #define BASE_STR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 bool str_starts_with(const char *text, const char *prefix);

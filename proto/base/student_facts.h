@@ -3,8 +3,6 @@
 #ifndef PROTO_BASE_STUDENT_FACTS_H
 #define PROTO_BASE_STUDENT_FACTS_H
 
-#include <stdbool.h>
-
 #define STUDENT_FACT_MAX 255 /* bytes of each text */
 
 /* Each text is UTF-8, or NULL where the upload does not say. */

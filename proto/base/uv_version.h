@@ -4,7 +4,6 @@
 #ifndef BASE_UV_VERSION_H
 #define BASE_UV_VERSION_H
 
-#include <stdbool.h>
 #include <string.h>
 
 #define UV_VERSION_TESTED "0.14.1" /* as in deps/python-tools.txt */

@@ -13,7 +13,6 @@
 #include "proto/base/outcome.h"
 #include "proto/base/repeats.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -68,6 +68,7 @@ static int walk_tree(const char *from, struct folders folders, visit_fn *visit, 
 
 static bool stat_entry(int folder, const char *path, struct stat *out)
 {
+    /* NOLINTNEXTLINE(*.StdCLibraryFunctions): a missing folder is -1, and has no entry */
     return fstatat(folder, path, out, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
@@ -236,6 +237,7 @@ static enum visit replace_equal(const struct folders *folders, const char *path,
 {
     if (is_folder)
         return enter_if_folder_in(folders->base, path);
+    /* NOLINTNEXTLINE(*.StdCLibraryFunctions): no file is equal in a missing folder */
     if (!is_equal(folders, path) || linkat(folders->base, path, AT_FDCWD, folders->temp_path, 0))
         return VISIT_NEXT;
     return renameat(AT_FDCWD, folders->temp_path, folders->from, path) ? VISIT_FAILED : VISIT_NEXT;

@@ -312,8 +312,8 @@ static pid_t fork_sibling(void)
 
 /* Runs the helper in the new process. It exits here instead of returning to main(), because the
  * environment is in `bytes` and exit handlers may read it. */
-static void __attribute__((noreturn))
-run_helper(struct received *received, char *bytes, char *name, int (*run)(int argc, char **argv))
+static void __attribute__((noreturn)) run_helper(struct received *received, char *bytes, char *name,
+                                                 int (*run)(int argc, char **argv))
 {
     decode_request(received, bytes);
     set_up_helper(received);

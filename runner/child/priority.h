@@ -6,7 +6,6 @@
 #ifndef RUNNER_CHILD_PRIORITY_H
 #define RUNNER_CHILD_PRIORITY_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Sets the nice value of this process, and of its session if it is the session leader. Neither

@@ -43,8 +43,8 @@ void child_setup_fini(struct child_setup *self);
 enum child_setup_step child_setup_run(const struct child_setup *self);
 
 /* Tells the parent which step failed, with errno, and ends the process. */
-void __attribute__((noreturn))
-child_setup_fail(const struct child_setup *self, enum child_setup_step step);
+void __attribute__((noreturn)) child_setup_fail(const struct child_setup *self,
+                                                enum child_setup_step step);
 
 /* Waits in the parent until the child closes its end of `report_fd`, which means that it runs, or
  * reports a failure. Errors: ERR_NOT_FOUND if there is no such program, ERR_IO. */

@@ -6,8 +6,6 @@
 
 #include "proto/base/buf.h"
 
-#include <stdbool.h>
-
 /* Appends the certificates that `bundle` lacks, and never a private key. `path` is a PEM file, or
  * a folder of such files. Returns false if it has no readable certificate. */
 bool authorities_add(struct buf *bundle, const char *path);

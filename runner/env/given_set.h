@@ -12,8 +12,6 @@
 #include "proto/base/buf.h"
 #include "proto/base/opt.h"
 
-#include <stdbool.h>
-
 /* Texts as requirements_check() accepts them, with the lines of indexes.h; never NULL. */
 struct given_lists {
     const char *requirements, *constraints, *overrides;

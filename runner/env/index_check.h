@@ -4,8 +4,6 @@
 
 #include "proto/base/buf.h"
 
-#include <stdbool.h>
-
 /* Asks each index of this process's environment for pytest, and blocks for up to 5 s on each.
  * Appends a line without secrets for each index and each ignored setting. Returns true if all
  * indexes work and nothing is ignored. */

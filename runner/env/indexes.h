@@ -10,8 +10,6 @@
 #include "proto/base/err.h"
 #include "proto/base/opt.h"
 
-#include <stdbool.h>
-
 #define INDEXES_LINE   "--index "
 #define INDEXES_PUBLIC "https://pypi.org/simple"
 

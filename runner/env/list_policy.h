@@ -22,8 +22,6 @@
 #include "runner/env/indexes.h"
 #include "runner/env/settings.h"
 
-#include <stdbool.h>
-
 struct list_policy {
     const struct env_settings *settings;
     const struct opt_list *allowed_indexes; /* may be NULL */

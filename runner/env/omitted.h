@@ -14,7 +14,6 @@
 #include "proto/base/json.h"
 #include "proto/base/repair.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* After this time a node checks again whether the omitted packages can be installed. */

@@ -4,8 +4,6 @@
 #ifndef ENV_PYTEST_BOUND_H
 #define ENV_PYTEST_BOUND_H
 
-#include <stdbool.h>
-
 #define PYTEST_BOUND_MAJOR 10
 
 /* Whether `text` has a requirement that excludes every pytest below the bound, such as

@@ -5,7 +5,6 @@
 #ifndef RUNNER_ENV_TURNS_H
 #define RUNNER_ENV_TURNS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

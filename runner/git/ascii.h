@@ -3,8 +3,6 @@
 #ifndef GIT_ASCII_H
 #define GIT_ASCII_H
 
-#include <stdbool.h>
-
 static inline bool ascii_is_digit(char c) { return c >= '0' && c <= '9'; }
 static inline char ascii_lower(char c) { return c >= 'A' && c <= 'Z' ? (char)(c + 32) : c; }
 static inline bool ascii_is_alnum(char c)

@@ -6,7 +6,6 @@
 
 #include "proto/base/err.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

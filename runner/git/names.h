@@ -2,7 +2,6 @@
 #ifndef GIT_NAMES_H
 #define GIT_NAMES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define GIT_BRANCH_MAX 255 /* bytes */

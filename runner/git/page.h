@@ -6,7 +6,6 @@
 #ifndef GIT_PAGE_H
 #define GIT_PAGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum git_page_kind {

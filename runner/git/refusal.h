@@ -6,7 +6,6 @@
 #include "proto/base/buf.h"
 #include "proto/base/err.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define REFUSAL_WAIT_MAX_S 3600u

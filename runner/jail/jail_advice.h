@@ -4,8 +4,6 @@
 
 #include "proto/base/buf.h"
 
-#include <stdbool.h>
-
 /* Appends the remedy for `problem`, a message of bubblewrap or the kernel, in lines without a final
  * line end. `program` is the absolute path of this binary. */
 void jail_advise(const char *problem, const char *program, bool is_in_kubernetes, struct buf *out);

@@ -6,8 +6,6 @@
 #ifndef RUNNER_JOB_CORES_H
 #define RUNNER_JOB_CORES_H
 
-#include <stdbool.h>
-
 struct cores {
     unsigned count;   /* the cores that the node may use; at least 1 */
     bool is_fixed;    /* the system does not let the node move processes */

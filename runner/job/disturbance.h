@@ -3,7 +3,6 @@
 #ifndef RUNNER_JOB_DISTURBANCE_H
 #define RUNNER_JOB_DISTURBANCE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,8 +5,6 @@
 
 #include "proto/base/buf.h"
 
-#include <stdbool.h>
-
 #define JOB_LONG_TURN_MS 10000
 
 /* The state of a test that has run for a while. */

@@ -2,7 +2,6 @@
 #ifndef RUNNER_JOB_NEIGHBOURS_H
 #define RUNNER_JOB_NEIGHBOURS_H
 
-#include <stdbool.h>
 #include <string.h>
 
 /* Each such import may cost a time limit. Many of them have a common cause, such as a library. */

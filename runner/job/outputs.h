@@ -8,8 +8,6 @@
 
 #include "runner/child/capture.h"
 
-#include <stdbool.h>
-
 #define OUTPUTS_TOKEN_BYTES 16
 #define OUTPUTS_MARK_BYTES  (1 + OUTPUTS_TOKEN_BYTES + 9) /* \x1e, token, 8 hex digits, newline */
 

@@ -17,7 +17,6 @@
 #include "runner/child/tree.h"
 #include "runner/job/disturbance.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* However long tests wait for a CPU, they time out after this multiple of their limit, not counting

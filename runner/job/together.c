@@ -190,7 +190,7 @@ bool together_take(struct together *self, struct verdict *process, const struct 
         if (!cursor_text_is(record->warned.category, RECORD_ADVICE) ||
             self->modules[0].verdict.given)
             return forward_to_module(self, process, record);
-        __attribute__((fallthrough));
+        [[fallthrough]];
     case RECORD_CODED:
     case RECORD_SOUGHT:
     case RECORD_MISSING: /* an initial conftest.py fails outside of any turn, for all modules */

@@ -6,7 +6,6 @@
 
 #include "runner/job/engine.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define VERDICT_FUNCTIONS_MAX 4096 /* per module; with more there is no mark */

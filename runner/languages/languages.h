@@ -3,7 +3,6 @@
 #ifndef RUNNER_LANGUAGES_H
 #define RUNNER_LANGUAGES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Stands for the output file in a compiler's arguments. The source file and then `libraries` are

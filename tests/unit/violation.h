@@ -6,7 +6,7 @@
  * `expected`. Restores the field. */
 #define assert_breaks(field, value, expected)                                                      \
     do {                                                                                           \
-        __typeof__(field) saved_ = (field);                                                        \
+        typeof(field) saved_ = (field);                                                            \
         assert_null(find_violation());                                                             \
         (field) = (value);                                                                         \
         const char *found_ = find_violation();                                                     \

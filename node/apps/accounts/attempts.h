@@ -5,7 +5,6 @@
 #ifndef NODE_APPS_ACCOUNTS_ATTEMPTS_H
 #define NODE_APPS_ACCOUNTS_ATTEMPTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define ATTEMPTS_MAX       10

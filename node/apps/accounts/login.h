@@ -5,8 +5,6 @@
 #include "proto/base/buf.h"
 #include "proto/base/err.h"
 
-#include <stdbool.h>
-
 #define LOGIN_FIELD_MAX 4096 /* bytes of one field, and of a whole URL-encoded form */
 
 enum login_field { LOGIN_NAME, LOGIN_PASSWORD, LOGIN_ENCODED, LOGIN_FIELDS };

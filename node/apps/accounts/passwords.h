@@ -7,8 +7,6 @@
 
 #include "proto/base/err.h"
 
-#include <stdbool.h>
-
 #define PASSWORDS_WAITING 256
 
 struct event_base;

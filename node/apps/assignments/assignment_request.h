@@ -31,7 +31,7 @@ struct assignment_request {
         const char *name; /* borrowed from `download` */
         uint64_t student;
         size_t first_note, end_note; /* of `edits`: the notes about this attempt */
-    } * downloaded;                  /* owned; for each run of `batch` */
+    } *downloaded;                   /* owned; for each run of `batch` */
 
     /* Only for requests with a form: */
     struct submit_job *job;
@@ -113,11 +113,13 @@ int assignment_form_finish(void *state, struct err *err);
 void assignment_form_abort(void *state);
 
 #define ASSIGNMENT_FORM(open_fn)                                                                   \
-    {                                                                                              \
-        .open = (open_fn), .part_begin = assignment_form_begin, .part_data = assignment_form_data, \
-        .part_end = assignment_form_end, .finish = assignment_form_finish,                         \
-        .abort = assignment_form_abort, .parts_max = RECEIVER_PARTS_MAX                            \
-    }
+    {.open = (open_fn),                                                                            \
+     .part_begin = assignment_form_begin,                                                          \
+     .part_data = assignment_form_data,                                                            \
+     .part_end = assignment_form_end,                                                              \
+     .finish = assignment_form_finish,                                                             \
+     .abort = assignment_form_abort,                                                               \
+     .parts_max = RECEIVER_PARTS_MAX}
 
 /* Completes the job's input from the form and from the Idempotency-Key. Errors: those of
  * receiver_finish(); ERR_INVALID. */

@@ -25,7 +25,7 @@ struct hand_ins {
         uint64_t files;
         const char *bundle;
         bool is_accepted;
-    } * items;
+    } *items;
     size_t count, capacity, next;
     struct hand_in_slot {
         struct hand_ins *batch;

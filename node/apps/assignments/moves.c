@@ -28,7 +28,7 @@ struct memberships {
     const struct person **people; /* an item becomes NULL once it is matched */
     struct holder {
         const struct assignee *before, *after;
-    } * holders;
+    } *holders;
     size_t count, people_capacity, holder_capacity;
 };
 

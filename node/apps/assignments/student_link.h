@@ -12,7 +12,6 @@
 
 #include "proto/wire/keys.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define STUDENT_LINK_TEXT 79 /* with the terminating zero */

@@ -209,6 +209,7 @@ static void match_groups(const struct matcher *self, key_fn *key_of)
         uint64_t key = is_unmatched(self, r) ? key_of(group_of(self, r)) : 0;
         size_t a = find_unique(&authors, key);
         if (a == ROSTER_NONE || find_unique(&first_rows, key) == ROSTER_NONE ||
+            /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): an author was found */
             !people_are_alike(out->authors[a].person.name, group_of(self, r)))
             continue;
         out->project_of[r] = out->authors[a].p;

@@ -3,8 +3,6 @@
 #ifndef NODE_APPS_EXPORTS_TITLES_H
 #define NODE_APPS_EXPORTS_TITLES_H
 
-#include <stdbool.h>
-
 enum title {
     TITLE_FULL_NAME,
     TITLE_NAME, /* the full name, or the part that no other column has */

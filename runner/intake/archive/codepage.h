@@ -4,7 +4,6 @@
 #ifndef INTAKE_CODEPAGE_H
 #define INTAKE_CODEPAGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

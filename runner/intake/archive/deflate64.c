@@ -8,7 +8,6 @@
 #include "proto/base/mem.h"
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -8,7 +8,6 @@
 
 #include "runner/intake/archive/source.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* The format of an archive, as far as its magic number shows it. */

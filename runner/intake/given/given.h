@@ -13,7 +13,6 @@
 #include "proto/base/hash.h"
 #include "proto/base/json.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define GIVEN_MODULES_MAX  4096

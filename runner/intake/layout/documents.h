@@ -3,8 +3,6 @@
 #ifndef INTAKE_DOCUMENTS_H
 #define INTAKE_DOCUMENTS_H
 
-#include <stdbool.h>
-
 #define DOCUMENTS_ONLY "only PDF, office or image files"
 
 /* Whether `path` has the extension of a PDF, office or image file. */

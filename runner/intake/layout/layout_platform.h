@@ -4,7 +4,6 @@
 #ifndef INTAKE_LAYOUT_PLATFORM_H
 #define INTAKE_LAYOUT_PLATFORM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -63,6 +63,7 @@ static void find_parts(struct spelling_list *self, const struct layout_project *
         for (size_t start = project->strip, end; start < entry->path_len; start = end + 1) {
             end = start + strcspn(path + start, "/");
             bool is_known =
+                /* NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): end bytes have matched */
                 strncmp(before, path, end) == 0 && (before[end] == '/' || before[end] == '\0');
             for (size_t k = start; !is_known && k < end; k++)
                 if ((unsigned char)path[k] >= 0x80) {

@@ -19,7 +19,7 @@ static void test_a_folder_is_listed_without_dots_and_then_closed(void **state)
     assert_non_null(mkdtemp(path));
     {
         owned_dir DIR *dir = opendir(path);
-        fd = dirfd(dir);
+        fd = dir ? dirfd(dir) : -1;
         assert_int_equal(symlinkat("nowhere", fd, "..a"), 0);
         rewinddir(dir);
         assert_string_equal(dir_next_name(dir), "..a");

@@ -74,6 +74,7 @@ static long read_lines(FILE *file, long count)
         owned_mem char *expected = mem_printf(" info  line %0*ld\n", WIDTH, next++);
         assert_string_equal(strchr(line, ' '), expected);
     }
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): owned_mem frees the line */
     assert_int_equal(next, count);
     return count - dropped;
 }

@@ -43,10 +43,7 @@ static void done(struct pool_job *job)
         pool_submit(pool, 0, &self->next->job);
 }
 
-#define TASK(...)                                                                                  \
-    {                                                                                              \
-        .job = {.step = step, .done = done}, __VA_ARGS__                                           \
-    }
+#define TASK(...) {.job = {.step = step, .done = done}, __VA_ARGS__}
 
 static int set_up(void **unused)
 {

@@ -16,16 +16,17 @@ NEW = {
     "wrong.c": '#include "part.h"\n\nint g(int a)\n{\n    int *none = 0;\n    return a ? half(&a) : *none;\n}\n',
     "copy.c": "#include <stdio.h>\n\nint h(char *to)\n{\n"
               "    sprintf(to, \"a\");\n    return snprintf(to, 1, \"a\");\n}\n",
+    "old_style.c": "#include <stdbool.h>\n",
     "bare.py": "def f(a):\n    return a\n",
     "tests/test_unused.py": "import os\n\n\ndef test_a(a):\n    pass\n",
 }
 FOUND = [("ugly.c", "1", "-Wclang-format-violations"), ("tests/test_unused.py", "1", "F401"),
          ("bare.py", "1", "no-untyped-def"), ("part.h", "1", "misc-redundant-expression"),
          ("copy.c", "5", "unbounded"), ("copy.c", "6", "unbounded"),
-         ("wrong.c", "6", "clang-analyzer-core.NullDereference")]
+         ("wrong.c", "6", "clang-analyzer-core.NullDereference"), ("old_style.c", "1", "restrict-system-includes")]
 
 pytestmark = [pytest.mark.ci,
-              pytest.mark.skipif(shutil.which("clang-tidy") is None, reason="clang-tidy is not here: ./boot.sh lint")]
+              pytest.mark.skipif(shutil.which("clang-tidy-22") is None, reason="./boot.sh lint installs clang-tidy-22")]
 
 
 def git(root: pathlib.Path, *words: str) -> str:
@@ -46,9 +47,9 @@ def released(tmp_path: pathlib.Path) -> Tuple[pathlib.Path, str]:
     return tmp_path, git(tmp_path, "rev-parse", "HEAD").strip()
 
 
-def lint(root: pathlib.Path, since: str) -> Tuple[int, List[str]]:
+def lint(root: pathlib.Path, since: str, *words: str) -> Tuple[int, List[str]]:
     done = subprocess.run([sys.executable, str(ROOT / "tests" / "lint.py"), "--root", str(root), "--since", since,
-                           "--debug", str(root)], stdout=subprocess.PIPE, text=True, check=False, timeout=300)
+                           "--debug", str(root), *words], stdout=subprocess.PIPE, text=True, check=False, timeout=300)
     return done.returncode, done.stdout.splitlines()
 
 
@@ -64,10 +65,32 @@ def test_new_files_are_held_to_the_rules(released: Tuple[pathlib.Path, str]) -> 
     git(root, "add", "ugly.c")
     git(root, "commit", "-q", "-m", "Add one; the others are not known to git yet")
     code, said = lint(root, since)
-    assert code == 1 and said[-1].endswith("in 6 new files")
+    assert code == 1 and said[-1].endswith("in 7 new files")
     for file, line, rule in FOUND:
         assert [text for text in said if text.startswith(f"{file}:{line}:") and rule in text], (file, said)
     assert not [text for text in said if text.startswith(("old.c", "here.c"))]
+
+
+def test_clang_tidy_reads_changed_sources_and_those_of_changed_headers(released: Tuple[pathlib.Path, str]) -> None:
+    def reported(*words: str) -> set[str]:
+        return {line.partition(":")[0] for line in lint(root, since, *words)[1] if "NullDereference" in line}
+
+    root, since = released
+    wrong = NEW["wrong.c"].replace("half(&a)", "a")
+    (root / "sub").mkdir()
+    for name, text in {"same.c": wrong, "edited.c": wrong, "sub/user.c": wrong.replace("part.h", "outer.h"),
+                       "part.h": "", "sub/outer.h": '#include "../inner.h"\n', "inner.h": ""}.items():
+        (root / name).write_text(text)
+    git(root, "add", ".")
+    git(root, "commit", "-q", "-m", "Tidied")
+    for name in "edited.c", "inner.h":
+        with (root / name).open("a") as file:
+            file.write("/* more */\n")
+    assert reported("--tidied", "HEAD") == {"edited.c", "sub/user.c"}
+    assert reported("--tidied", "HEAD", "--full") == {"edited.c", "sub/user.c", "same.c"}
+    with (root / ".clang-tidy").open("a") as file:
+        file.write("# more\n")
+    assert "same.c" in reported("--tidied", "HEAD")
 
 
 def test_a_listed_move_keeps_a_rewritten_file_old(released: Tuple[pathlib.Path, str]) -> None:

@@ -10,9 +10,7 @@
 
 /* `cancelled` stands for the content. */
 #define SEAL(state_, epoch_, cancelled_)                                                           \
-    {                                                                                              \
-        .state = (state_), .ballot = {(epoch_), 1}, .cancelled = (cancelled_)                      \
-    }
+    {.state = (state_), .ballot = {(epoch_), 1}, .cancelled = (cancelled_)}
 
 static const struct meeting {
     struct doc_seal winner, loser;

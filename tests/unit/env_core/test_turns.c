@@ -11,14 +11,8 @@
 
 enum { SIZE = 4, CLASS = 100, OTHER_CLASS = 200, TEAM = 7 };
 
-#define BUILDS(who, member)                                                                        \
-    {                                                                                              \
-        .user = {(who), (member)}, .is_building = true                                             \
-    }
-#define WAITS(who, member, ms)                                                                     \
-    {                                                                                              \
-        .user = {(who), (member)}, .queued_ms = (ms)                                               \
-    }
+#define BUILDS(who, member)    {.user = {(who), (member)}, .is_building = true}
+#define WAITS(who, member, ms) {.user = {(who), (member)}, .queued_ms = (ms)}
 
 static void an_assignment_leaves_the_further_installer_to_others(void **unused)
 {

@@ -235,7 +235,7 @@ static void existing_marks_are_listed_or_kept(void **unused)
                                        project("Eva", "c.zip"), project("Max", "c.zip"),
                                        project("Zoe", "c.zip")};
 #define OTHERS                                                                                     \
-    "Participant 2,Rui,9.00,10.00,Não\nParticipant 3,Eva,ex,10.00,Sim\n"                          \
+    "Participant 2,Rui,9.00,10.00,Não\nParticipant 3,Eva,ex,10.00,Sim\n"                           \
     "Participant 4,Max,5,10.00,Sim\nParticipant 5,Zoe,{>5.00},10.00,Sim\n"
     changes(PLAIN "Participant 1,Ana,{0.00>5.00},10.00,Sim\n" OTHERS, pupils, 5, 0);
     assert_int_equal(count_notes(WORKSHEET_CHANGED), 1);

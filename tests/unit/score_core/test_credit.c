@@ -22,15 +22,12 @@
         .credit = {                                                                                \
             true,                                                                                  \
             true,                                                                                  \
-            (of)*CREDIT_POINT,                                                                     \
-            (score)*CREDIT_POINT                                                                   \
+            (of) * CREDIT_POINT,                                                                   \
+            (score) * CREDIT_POINT                                                                 \
         }                                                                                          \
     }
 #define POOLED(id_, score, of) SCORED(id_, score, of, 0)
-#define MISSED(id_, rule_)                                                                         \
-    {                                                                                              \
-        .id = (id_), .bad = 1, .is_missed = true, .rule = (rule_)                                  \
-    }
+#define MISSED(id_, rule_)     {.id = (id_), .bad = 1, .is_missed = true, .rule = (rule_)}
 
 /* Each project has its functions of MODULE, and then those of its hidden part. */
 struct course {

@@ -27,7 +27,7 @@ static void each_message_has_its_own_list(void **unused)
     assert_memory_equal(claim->ready, ready, sizeof ready);
     const struct wire_beat *beat = &outbox.list[1].msg.beat;
     assert_int_equal(beat->running_count, 1);
-    assert_int_equal((uintptr_t)beat->running % _Alignof(struct wire_running), 0);
+    assert_int_equal((uintptr_t)beat->running % alignof(struct wire_running), 0);
     assert_int_equal(beat->running[0].work.m, 2);
     assert_int_equal(outbox.list[2].to, OUTBOX_ALL);
     outbox_fini(&outbox);
