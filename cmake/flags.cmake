@@ -7,6 +7,8 @@ target_compile_options(testmesh_flags INTERFACE
     -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes
     -Wformat=2 -Wundef -Wvla -Wimplicit-fallthrough -Wswitch-enum
     -fstack-protector-strong -fstack-clash-protection -fno-strict-aliasing -fno-omit-frame-pointer)
+# Unlike GCC, clang also warns of omitted fields after a designator, as in `[KIND] = {"text"}`.
+target_compile_options(testmesh_flags INTERFACE $<$<C_COMPILER_ID:Clang>:-Wno-missing-field-initializers>)
 target_link_options(testmesh_flags INTERFACE -Wl,-z,relro,-z,now)
 
 # Asserts find our own bugs; they stay on in every build.

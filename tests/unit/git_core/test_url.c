@@ -154,7 +154,7 @@ static void pages_without_a_version(void **unused)
         "https://github.com/ana/banco/actions?query=x",
         "https://github.com/ana/banco/releases/latest",
         "https://github.com/ana/banco/compare/main...x",
-        "https://github.com/ana/banco/pull/3/commits/" COMMIT,
+        ("https://github.com/ana/banco/pull/3/commits/" COMMIT),
         "https://github.com/ana/banco/tree/",
         "https://github.com/ana/banco/test_a.py",
         "https://gitlab.com/ana/banco/-/pipelines",

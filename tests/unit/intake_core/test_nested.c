@@ -166,5 +166,5 @@ int main(void)
         cmocka_unit_test(one_that_cannot_be_opened_is_its_projects_fault),
         cmocka_unit_test(names_of_archives_are_known_in_any_case),
     };
-    return cmocka_run_group_tests_name("nested", tests, INTAKE_LAYOUT_AUTO, NULL);
+    return cmocka_run_group_tests_name("nested", tests, NULL, NULL);
 }

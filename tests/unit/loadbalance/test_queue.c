@@ -408,7 +408,7 @@ static void claims_are_cheap_however_long_the_queue(void **unused)
         }
     }
     uint64_t took_us = clock_mono_us() - began_us;
-    printf("  %.0f assignments a second\n", COUNT * 1e6 / (double)(took_us + 1));
+    printf("  %.0f assignments a second\n", (double)COUNT * 1e6 / (double)(took_us + 1));
     assert_int_equal(queue_left(queue, 1).modules, 0);
     assert_true(took_us < 2000000);
 }
