@@ -127,7 +127,7 @@ enum discard assignment_discard(const struct assignment *self, const struct doc_
 /* Whether a hand-in that has only documents is refused. */
 static inline bool assignment_needs_code(const struct assignment *self)
 {
-    return self->settings.has_new_rules && !self->tests.takes_documents;
+    return !self->tests.takes_documents;
 }
 
 /* The student as the project of an evaluation, without files. Borrows. */

@@ -151,7 +151,7 @@ static const char *why_repeated(const struct paired *self, const struct pairing 
     owned_mem struct hash *sent = mem_new_array(count, sizeof *sent);
     for (size_t i = 0; i < count; i++)
         sent[i] = self->projects[first[i].project].tree;
-    const char *why = repeats_why_skipped(self->ledger, row, &sent[pair - first], sent, count);
+    const char *why = repeats_why_skipped(row, &sent[pair - first], sent, count);
     const struct hash *code = &self->code_trees[pair->project];
     return why || !doc_hash_is_set(code) ? why : repeats_why_code_skipped(row, code);
 }
@@ -262,10 +262,6 @@ static void note_left_out(struct edits *edits, const struct intake_result *sent,
         const char *why = why_unusable(assignment, project);
         if (why)
             edits_note(edits, mem_printf("%s was not added: %s", project->name, why));
-        else if (project->has_only_documents && !assignment->tests.takes_documents)
-            edits_note(edits,
-                       mem_printf("%s has " DOCUMENTS_ONLY "; attempt rules 2 would skip it.",
-                                  project->name));
     }
     for (size_t i = 0; i < sent->remark_count; i++)
         if (document_shows_remark(grading, sent->remarks[i].message))

@@ -54,8 +54,8 @@ const char *repeats_why_code_skipped(const struct ledger_row *row, const struct 
                : NULL;
 }
 
-const char *repeats_why_skipped(const struct ledger *ledger, const struct ledger_row *row,
-                                const struct hash *tree, const struct hash *sent, size_t sent_count)
+const char *repeats_why_skipped(const struct ledger_row *row, const struct hash *tree,
+                                const struct hash *sent, size_t sent_count)
 {
     const struct ledger_attempt *same = find_newest(row, tree, false);
     if (!same)
@@ -68,8 +68,5 @@ const char *repeats_why_skipped(const struct ledger *ledger, const struct ledger
             return HAS_FILES;
     if (!last->files->hand_in.by_staff)
         return HAS_FILES ", and has handed in other files since";
-    return ledger->assignment->settings.has_new_rules ? NULL
-                                                      : HAS_FILES
-               ". Another download has followed it; with attempt rules 2, this one would be added "
-               "again";
+    return nullptr;
 }

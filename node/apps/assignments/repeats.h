@@ -13,9 +13,8 @@
 /* Returns why the submission with the files `tree` is skipped, as static text; NULL if it becomes
  * an attempt. `sent` has the files of all submissions of this student in the download, `tree` among
  * them; a group can have several. */
-const char *repeats_why_skipped(const struct ledger *ledger, const struct ledger_row *row,
-                                const struct hash *tree, const struct hash *sent,
-                                size_t sent_count);
+const char *repeats_why_skipped(const struct ledger_row *row, const struct hash *tree,
+                                const struct hash *sent, size_t sent_count);
 
 /* The same for a submission with files beside its code, where `tree` is the hash of the code alone,
  * which is all that releases before 0.9.0 stored. It is added to complete such an attempt, but not

@@ -138,7 +138,7 @@ static void *open_attempt(struct http_exchange *x, void *arg, struct err *err)
         return NULL;
     self->student = request.viewer.student;
     self->max_bytes = ledger->assignment->settings.max_bytes;
-    self->receiver.takes_document = ledger->assignment->settings.has_new_rules;
+    self->receiver.takes_document = true;
     self->outlives_client = true;
     return self;
 }

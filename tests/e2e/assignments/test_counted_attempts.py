@@ -119,6 +119,23 @@ def test_documents_alone_use_no_attempt(school: Node, server: gitserver.GitServe
     assert [item["code"] for item in course.students()["Ana"]["attention"]] == ["zero"]
 
 
+def test_attempt_rules_1_refuse_documents_and_add_a_download_again(school: Node) -> None:
+    course = Course.create(school, STAFF, TESTS, "Ana\n", attempt_rules=1)
+
+    def add(files: dict[str, str]) -> str:
+        download = zips.of_files({f"Ana/{name}": text for name, text in files.items()})
+        return str(course.ask("POST", course.path + "/download", [("file", "all.zip", download)]).json()["notes"])
+
+    for files in RIGHT, HALF, RIGHT:
+        add(files)
+    assert course.wait_marked() == {"Ana": 20} and course.read()["attempt_rules"] == 1
+    for files in REPORT, {"w.zip": zips.of_files(REPORT)}:
+        response = course.send("Ana", files)
+        assert (response.status, response.json().get("code")) == (422, "only-documents"), list(files)
+    assert "was not added: it has only PDF" in add(REPORT)
+    assert course.students()["Ana"]["attempts"] == 3
+
+
 @pytest.mark.parametrize("is_among_tests", [False, True])
 def test_a_solution_of_documents_admits_them(school: Node, is_among_tests: bool) -> None:
     tests = {"test_sheet.py": "import zipfile\ndef test_sheet(): assert zipfile.is_zipfile('a.xlsx')\n"}

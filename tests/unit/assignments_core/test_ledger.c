@@ -384,11 +384,7 @@ static void a_repeated_download_displaces_only_another_download(void **unused)
         }
         assert_int_equal(change(&course, runs, count, cases[c].edit), 0);
         ledger_init(&ledger, &course.assignment, runs, count);
-        assert_int_equal(!repeats_why_skipped(&ledger, ledger.rows, sent, sent, 2),
-                         cases[c].adds_a);
-        course.assignment.settings.has_new_rules = false;
-        if (count > 1)
-            assert_non_null(repeats_why_skipped(&ledger, ledger.rows, sent, sent, 2));
+        assert_int_equal(!repeats_why_skipped(ledger.rows, sent, sent, 2), cases[c].adds_a);
     }
 }
 
