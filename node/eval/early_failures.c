@@ -8,7 +8,7 @@
 
 #define LINES_MAX (8u << 20) /* bytes; later failures are seen only in the results */
 
-/* Appends one line. Clients of 0.8.0 hold a failure back unless "in_order" and "strict" are set. */
+/* Appends one line. */
 static void record_failure(void *arg, const char *module, struct buf *cases)
 {
     struct project *project = arg;
@@ -21,8 +21,6 @@ static void record_failure(void *arg, const char *module, struct buf *cases)
     json_out_init(&out, &project->early);
     json_out_open_object(&out);
     json_out_key_str(&out, "module", module);
-    json_out_key_bool(&out, "in_order", true);
-    json_out_key_bool(&out, "strict", true);
     json_out_key_bool(&out, "divided", project->is_divided);
     json_out_key(&out, "result");
     json_out_raw(&out, cases->data, cases->len - 1);

@@ -79,7 +79,8 @@ def test_only_a_stream_that_asks_has_them(node):
     assert b"event: test\n" in iter(early.readline, b"")
     event = json.loads(early.readline()[len("data: "):])
     assert node.request("DELETE", f"/evaluation/{id}").status == 202
-    assert (event["module"], event["in_order"], event["result"]["test"]) == ("test_a.py", True, "test_a.py::test_bad")
+    assert event.keys() == {"module", "divided", "result"}
+    assert (event["module"], event["result"]["test"]) == ("test_a.py", "test_a.py::test_bad")
     assert b"event: test" not in plain.read()
     assert node.get(f"/evaluation/{id}/events?early=x").status == 400
     for stream in streams:
