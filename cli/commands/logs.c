@@ -10,16 +10,11 @@
 
 struct logs_options {
     struct verb_shared shared;
-    bool full;
     bool follow;
 };
 
 static const struct opt_row rows[] = {
     VERB_NODE_ROW(struct logs_options),
-    {.flag = "full",
-     .type = OPT_BOOL,
-     .help = "No effect: the whole stored output is always printed",
-     .offset = offsetof(struct logs_options, full)},
     {.flag = "follow",
      .short_flag = 'f',
      .type = OPT_BOOL,
@@ -106,7 +101,6 @@ static int print_module(const struct logs_options *self, struct http_client *htt
     percent_encode(module, "/", &path);
     if (self->follow)
         return follow(http, buf_str(&path), err);
-    buf_puts(&path, self->full ? "?full=1" : "");
     owned_answer answer = {0};
     if (http_expect(http, &(struct http_request){.path = buf_str(&path)}, &answer, err) != 0)
         return err->code;

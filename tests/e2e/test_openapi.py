@@ -77,8 +77,3 @@ def test_documents_are_as_described(node, examples, search):
     check(described(), {"$ref": "#/Tests"}, node.get_json(f"/evaluation/{examples['id']}/tests"))
     check(described(), {"$ref": "#/Timeline"}, node.get_json(f"/evaluation/{examples['id']}/timeline"))
     check(described(), {"$ref": "#/Problem"}, node.get("/evaluation/1").json())
-
-
-def test_a_full_log_is_what_is_kept(node, examples):
-    path = f"/evaluation/{examples['id']}/logs/bank-failing/tests/test_account.py"
-    assert node.get(path + "?full=1").body == node.get(path).body
