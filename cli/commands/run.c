@@ -186,7 +186,6 @@ static const struct opt_row rows[] = {
      .offset = offsetof(struct run_options, as_of)},
     {.section = "Repositories",
      .flag = "git-token-file",
-     .alias = "token-file",
      .type = OPT_STRING,
      .metavar = "PATH",
      .help = "File with the token for private repositories, readable only by you; by default "

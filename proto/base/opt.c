@@ -58,9 +58,7 @@ static const struct opt_row *find_flag(const struct opt_table *table, const char
 {
     for (size_t i = 0; i < table->row_count; i++) {
         const char *flag = table->rows[i].flag;
-        const char *alias = table->rows[i].alias;
-        if ((strlen(flag) == len && memcmp(flag, name, len) == 0) ||
-            (alias != NULL && strlen(alias) == len && memcmp(alias, name, len) == 0))
+        if (strlen(flag) == len && memcmp(flag, name, len) == 0)
             return &table->rows[i];
     }
     return NULL;

@@ -57,7 +57,6 @@ static inline const char *opt_list_at(const struct opt_list *self, size_t index)
 struct opt_row {
     const char *section; /* heading above this row in help; NULL: same section as the row before */
     const char *flag;    /* long name without the dashes */
-    const char *alias;   /* an earlier long name that still works; NULL: none */
     char short_flag;     /* 0: none */
     const char *env;     /* environment name; NULL: not read from there */
     const char *key;     /* configuration key; NULL: not read from there */

@@ -99,10 +99,6 @@ void opt_describe(const struct opt_row *row, struct buf *out)
         buf_printf(out, "%s$%s", before, row->env);
         before = "; ";
     }
-    if (row->alias != NULL) {
-        buf_printf(out, "%salso --%s", before, row->alias);
-        before = "; ";
-    }
     if (strcmp(before, "; ") == 0)
         buf_puts(out, ")");
 }

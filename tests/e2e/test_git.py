@@ -424,7 +424,7 @@ def test_the_client_sends_repositories(node, server, tmp_path):
     token = tmp_path / "token"
     token.write_text(server.token + "\n")
     token.chmod(0o600)
-    by_file = client(node, "--token-file", str(token), server.url("private/calc"))
+    by_file = client(node, "--git-token-file", str(token), server.url("private/calc"))
     assert by_file.returncode == 1 and "with the token of --git-token-file" in by_file.stdout, by_file
     by_variable = client(node, server.url("private/calc"), GITHUB_TOKEN=server.token, GITHUB_SERVER_URL=server.url(""))
     assert by_variable.returncode == 1 and "the token in $GITHUB_TOKEN" in by_variable.stdout

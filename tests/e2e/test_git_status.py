@@ -110,7 +110,7 @@ def test_the_client_asks_for_it(node, server, api, tmp_path):
     token = tmp_path / "token"
     token.write_text(server.token)
     token.chmod(0o600)
-    done = subprocess.run([PROGRAM, "run", "--node", f"http://{node.address}", "--statuses", "--token-file",
+    done = subprocess.run([PROGRAM, "run", "--node", f"http://{node.address}", "--statuses", "--git-token-file",
                            str(token), server.url("o/good")], stdin=subprocess.DEVNULL, timeout=120,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=environment(), check=False)
     assert done.returncode == 0 and server.token.encode() not in done.stdout, done

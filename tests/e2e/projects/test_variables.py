@@ -187,7 +187,7 @@ def test_secrets_beside_the_token_of_a_repository(tmp_path: pathlib.Path) -> Non
         (tmp_path / "token").write_text(server.token)
         (tmp_path / "token").chmod(0o600)
         with Node(tmp_path, *server.node_options(), env=server.node_env(), is_warm=True) as node:
-            for words in ([server.url("private/calc"), "--token-file", str(tmp_path / "token")],
+            for words in ([server.url("private/calc"), "--git-token-file", str(tmp_path / "token")],
                           [server.url("public/calc")]):
                 code, said = client(node, "run", *words, "--env", "API_KEY", API_KEY=VALUE)
                 assert code == 0, said
