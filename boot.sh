@@ -333,7 +333,6 @@ running() {
     command=$(tr '\0' ' ' 2>/dev/null <"/proc/$pid/cmdline") || return 1
     case $name in
     front) [[ $command == "nginx: master process "*" -p $front/ "* ]] || return 1 ;;
-    node) [[ $command == *" node "*"--data $state/node "* ]] || return 1 ;; # an earlier version's
     *) [[ $command == *" node --data $state/$name "* || $command == *" node --data $(demo_home)/$name "* ]] || return 1 ;;
     esac
     printf '%s\n' "$pid"
@@ -357,7 +356,7 @@ end() {
 # The nodes that were started and not stopped, including those that have died.
 all_started() {
     local file
-    for file in "$state"/node.pid "$state"/node-*.pid "$state"/member.pid; do
+    for file in "$state"/node-*.pid "$state"/member.pid; do
         [[ ! -f $file ]] || basename "$file" .pid
     done
 }
@@ -454,16 +453,6 @@ members() {
         answers "$2/network" -H @- |
         "$python" -c 'import json, sys; print(len(json.load(sys.stdin)))' 2>/dev/null ||
         printf '0\n'
-}
-
-# What an earlier version of this script kept for its only node goes on as the first of several.
-# Environments and caches know the path they were made at.
-adopt_old_folder() {
-    end node TERM
-    if [[ -d $state/node && ! -e $state/node-1 ]]; then
-        rm -rf "$state/node/envs" "$state/node/cache"
-        mv "$state/node" "$state/node-1"
-    fi
 }
 
 check_ports() {
@@ -658,7 +647,6 @@ prepare_start() {
     if [[ ! $node_count =~ ^[0-9]+$ ]] || ((node_count < 1 || node_count > 16)); then
         die "TESTMESH_NODES must be a number from 1 to 16"
     fi
-    adopt_old_folder
     choose_isolation
 }
 
