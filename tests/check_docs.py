@@ -18,7 +18,6 @@ TOP = {name.split("/")[0] for name in FILES if "/" in name} - {".github"}  # use
 PAGES = sorted(name for name in FILES
                if name.endswith(".md") and not name.startswith(("tests/corpus/", "tests/attacks/", "examples/")))
 INDEX = "docs/README.md"
-POINTER = "docs/operators/options.md"  # exists only because released programs print this path
 
 SOURCES = (".c", ".h", ".py", ".sh", ".yml", ".service", ".tbl")
 OTHERS = {"docs/teams/projects.md", "docs/instructors/classes.md"}  # pages that speak of files in users' projects
@@ -124,7 +123,7 @@ def test_the_common_problems_quote_real_messages() -> None:
 
 def test_the_index_links_to_every_page() -> None:
     linked = {"docs/" + link for link in re.findall(r"\]\(([\w/-]+\.md)", read(INDEX))}
-    assert linked == {page for page in PAGES if page.startswith("docs/")} - {INDEX, POINTER}
+    assert linked == {page for page in PAGES if page.startswith("docs/")} - {INDEX}
 
 
 @pytest.mark.parametrize("page", [page for page in PAGES if not page.startswith("tests/")])
