@@ -7,7 +7,6 @@ a job deletes before any student code runs. It contains:
     formats.json   {"formats": {NAME: {"data", "is_isolated"}}, "modules": {PATH: number}, "given": [PATH],
                     "packages": [str], "has_all_packages": bool, or missing for false,
                     "masks": {PATH: the base64 of `Found.masks`}, or missing,
-                    "has_real_runners": true, which only `testmesh repro` of 0.8.0 reads,
                     "runs": [[the PATHs of a complete run, in its order]], or missing}
     NUMBER.json    one module: {"parts": {NAME: Module}, "hidden": [names of the tests in its hidden part]}
 
@@ -200,7 +199,6 @@ def fill_vault(files: Files, found: Mapping[str, Found], named: Mapping[str, Map
                     "given": files.list_given(),
                     "runs": list_runs(found, named),
                     "masks": {path: text for each in found.values() for path, text in each.masks.items()},
-                    "has_real_runners": True,
                     "has_all_packages": any(each.has_all_packages for each in found.values()),
                     "packages": [line for each in found.values() for line in each.packages]})
     for number, (path, parts) in enumerate(named.items()):

@@ -21,4 +21,3 @@ def test_the_folder_of_second_runs_is_reserved(tmp_path: Path) -> None:
 def test_the_run_is_stored(tmp_path: Path) -> None:
     surveyed = formats.survey(tmp_path, {"test_a.py": TEST})
     assert b'"run"' in surveyed.tests[".testmesh-formats/0.json"] and surveyed.report["runs"] == {"test_a.py": 1}
-    assert b'"has_real_runners": true' in surveyed.tests[".testmesh-formats/formats.json"]  # for the client of 0.8.0
