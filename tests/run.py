@@ -729,8 +729,6 @@ def main(argv):
     suites = {name: jobs for name, jobs in suites.items() if jobs}
     if options.unmatched:
         sys.exit(f"--only {min(options.unmatched)} matches no suite, program or file")
-    if options.build and "ci" in options.sizes and not options.only and not options.parts:  # else a test builds them
-        run_step("build-releases", [python_for(options), os.path.join(ROOT, "tests", "lib", "released.py")])
     ended = run_parts([job for jobs in suites.values() for job in jobs], options)
     totals, all_results = [0, 0, 0], []
     for name, jobs in suites.items():

@@ -1,11 +1,15 @@
 """A small data folder of each release, with the responses that the release gave for it.
 
-To add that of a new release, list it in MADE_BY, and run:
+To add that of a new release, put its commit into released.py, append its name to WITH_BACKUP, and run:
 
     build/test-venv/bin/python tests/lib/data_folders.py
 
 Never make an existing archive again. Each has the folder `data`, without caches and the node's identity, and
-`responses.json`. Those of MADE_BY also have the CLASSES, and the folder `backup` from `testmesh backup`.
+`responses.json`. Those of WITH_BACKUP also have the folder `backup` from `testmesh backup`, and the CLASSES that their
+release could mark.
+
+An archive in `cases` belongs to one test, which says what it holds. Its `responses.json` has only what that test needs.
+That of a mesh has the folders `0/data`, `1/data` and so on, with the nodes' identities.
 """
 from __future__ import annotations
 
@@ -25,14 +29,7 @@ from course import STAFF, Course, ask, token_options
 from node import ROOT, Node
 
 FOLDER = Path(ROOT, "tests", "e2e", "upgrades", "data")
-MADE_BY = {
-    "format-2-classes": released.V0_1,
-    "format-3-classes": released.V0_2A,
-    "format-4-classes": released.V0_2B,
-    "format-5-classes": released.V0_3,
-    "format-10": released.V0_8,
-    "format-11": released.V0_9,
-}
+WITH_BACKUP = ("format-2-classes", "format-3-classes", "format-4-classes", "format-5-classes", "format-10", "format-11")
 LEFT_OUT = ("envs", "cache", "runtime", "node.a.json", "node.b.json", "operator.token", "peers.txt")
 WITH_ITS_PYTHON = {"TESTMESH_PYTHON": None}  # Stored classes name their Python, which need not be the default.
 
@@ -50,7 +47,6 @@ class Class(NamedTuple):
     students: dict[str, str]
     tests: dict[str, str]
     solution: dict[str, str] | None = None
-    first_format: int = 2
 
 
 def each(path: str, ana: str, eva: str, rui: str) -> dict[str, str]:
@@ -90,24 +86,23 @@ CLASSES = {
     "syntax error": Class(CALCULATORS, {**PLAIN, "tests/test_typo.py": "def test_typo(:\n"}),
     "all pass": Class(CALCULATORS, {MODULE: "def test_nothing(): pass\n"}),
     "none passes": Class(CALCULATORS, {MODULE: "import calc\ndef test_add(): assert calc.add(2, 2) == 5\n"}),
-    "failing solution": Class(CALCULATORS, PLAIN, {"calc.py": LOOKS_UP}, 3),
+    "failing solution": Class(CALCULATORS, PLAIN, {"calc.py": LOOKS_UP}),
     "starter file": Class({**CALCULATORS, "Ana/more.py": "DONE = True\n"},
                           {**PLAIN, "more.py": "DONE = False\n",
                            "tests/test_more.py": "import more\ndef test_more(): assert more.DONE\n"}),
     "updated helper": Class({**CALCULATORS, **each("helper.py", *["SIZE = 1\n"] * 3)},
                             {MODULE: "import helper\n" + calculators.TESTS, "helper.py": "SIZE = 2\n"},
-                            {"calc.py": GOOD, "helper.py": "SIZE = 1\n"}, 3),
+                            {"calc.py": GOOD, "helper.py": "SIZE = 1\n"}),
     "notebook": Class(each("calc.ipynb", notebook(ADD, MUL, DIV), notebook(SUM), notebook(ADD, "1 / 0")), PLAIN,
-                      {"calc.ipynb": notebook(ADD, MUL, "import not_installed\n" + DIV)}, 3),
-    "gradescope": Class(CALCULATORS, {MODULE: GRADESCOPE}, None, 3),
+                      {"calc.ipynb": notebook(ADD, MUL, "import not_installed\n" + DIV)}),
+    "gradescope": Class(CALCULATORS, {MODULE: GRADESCOPE}),
     "hidden function": Class(CALCULATORS, {**PLAIN, "testmesh.ini": f"[hidden]\n{MODULE}::test_div = count\n"},
-                             {"calc.py": GOOD}, 11),
-    "report beside": Class({**each("code/calc.py", GOOD, SUM, ADD), "Ana/report.md": "# Report\n"}, PLAIN, None, 11),
+                             {"calc.py": GOOD}),
+    "report beside": Class({**each("code/calc.py", GOOD, SUM, ADD), "Ana/report.md": "# Report\n"}, PLAIN),
 }
-# The routes below an evaluation, with the first data format whose responses are stored.
-ROUTES = {"": 2, "/tests": 2, "/matrix": 2, "/results.csv?tests=1": 2, "/junit.xml": 2, "/feedback.txt?project=Eva": 2,
-          "/check": 3, "/flaky": 3, "/gradescope.json?project=Eva": 3, "/recipes/Eva": 4, "/timeline": 5,
-          "/history/Eva": 10}
+# The routes below an evaluation whose responses are stored.
+ROUTES = ("", "/tests", "/matrix", "/results.csv?tests=1", "/junit.xml", "/feedback.txt?project=Eva", "/check",
+          "/flaky", "/gradescope.json?project=Eva", "/recipes/Eva", "/timeline", "/history/Eva")
 # These fields describe the node that responds, which has another identity and address each time.
 OF_THE_NODE = {"stats": ("nodes", "load"), "timeline": ("names",)}
 
@@ -164,40 +159,34 @@ def give_points(node: Node, run: str) -> list[str]:
     return [run + "/points.csv"]
 
 
-def fill(node: Node, data_format: int) -> list[str]:
+def fill(node: Node) -> list[str]:
     """Stores one of each thing that the release knows. Returns the paths at which to read them."""
     run = upload(node, "projects", PROJECTS)
     paths = [run, run + "/tests", run + "/logs/bad/test_a.py"]
-    if data_format >= 4:  # as `pytest --mesh` sends a folder
-        paths += [upload(node, name, {"test_a.py": zips.passing(1)}, ("options", '{"layout": "whole"}'))
-                  for name in ("one folder", "another folder")]
+    paths += [upload(node, name, {"test_a.py": zips.passing(1)}, ("options", '{"layout": "whole"}'))
+              for name in ("one folder", "another folder")]  # as `pytest --mesh` sends a folder
     for name, case in {"class": Class(CLASS, TESTS), **CLASSES}.items():
-        if data_format < case.first_format:
-            continue
         parts = {"tests": case.tests, "solution": case.solution}
         run = upload(node, name, case.students,
                      *((key, f"{key}.zip", zips.of_files(files)) for key, files in parts.items() if files))
-        paths += [run + route for route, first_format in ROUTES.items() if data_format >= first_format]
-        if name == "class" and data_format >= 10:
+        paths += [run + route for route in ROUTES]
+        if name == "class":
             paths += give_points(node, run)
-    if data_format >= 3:
-        course = Course.create(node, STAFF, TESTS, "Ana\nRui\nZoé\n")
-        for student, code in ("Ana", ADD), ("Ana", LOOKS_UP), ("Rui", SUM):
-            course.hand_in(student, {"calc.py": code})
-        course.wait_marked()
-        run = f"/evaluation/{course.id}"
-        put(node, run + "/marks/Rui", {"mark": 87.5, "comment": "oral exam"})
-        paths += [course.path, run + "/results.csv?tests=1", run + "/code/Rui/calc.py"]
-        if data_format >= 10:
-            paths += give_points(node, run)
+    course = Course.create(node, STAFF, TESTS, "Ana\nRui\nZoé\n")
+    for student, code in ("Ana", ADD), ("Ana", LOOKS_UP), ("Rui", SUM):
+        course.hand_in(student, {"calc.py": code})
+    course.wait_marked()
+    run = f"/evaluation/{course.id}"
+    put(node, run + "/marks/Rui", {"mark": 87.5, "comment": "oral exam"})
+    paths += [course.path, run + "/results.csv?tests=1", run + "/code/Rui/calc.py", *give_points(node, run)]
     return [*paths, "/evaluation?limit=100", "/stats"]
 
 
 def make(name: str, folder: Path) -> None:
     """The node is killed, so that the next start has to read its log."""
-    program = released.program(MADE_BY[name])
+    program = released.program()
     with Node(folder, *token_options(folder), "--name", "node-1", program=program) as node:
-        responses = {path: read(node, path) for path in fill(node, format_of(name))}
+        responses = {path: read(node, path) for path in fill(node)}
         for path, response in responses.items():
             for key in OF_THE_NODE.get(path.rpartition("/")[2], ()):
                 response.pop(key, None)
@@ -210,7 +199,5 @@ def make(name: str, folder: Path) -> None:
 
 
 if __name__ == "__main__":
-    for archive_name in MADE_BY:
-        if not (FOLDER / f"{archive_name}.tar.xz").exists():
-            with tempfile.TemporaryDirectory() as scratch:
-                make(archive_name, Path(scratch))
+    with tempfile.TemporaryDirectory() as scratch:
+        make(WITH_BACKUP[-1], Path(scratch))

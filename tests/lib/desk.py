@@ -20,7 +20,6 @@ class Desk:
     def __init__(self, node: Node, folder: Path, token: str = "") -> None:
         self.env = {**environment(), "TESTMESH_TOKEN": token} if token else environment()
         self.node, self.folder, self.id = node, folder, ""
-        self.program = PROGRAM  # the client
         self.document: Any = None
         self.exit_code = 0  # of the last command
         self.write(CLASS)
@@ -31,7 +30,7 @@ class Desk:
             (self.folder / path).write_text(text)
 
     def output(self, command: str) -> str:
-        done = subprocess.run([self.program, *command.replace("ID", self.id).split(), "--node", self.node.address],
+        done = subprocess.run([PROGRAM, *command.replace("ID", self.id).split(), "--node", self.node.address],
                               cwd=self.folder, env=self.env, capture_output=True, text=True, check=False)
         self.exit_code = done.returncode
         print("$ testmesh", command, "\n" + done.stdout + done.stderr)

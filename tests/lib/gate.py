@@ -22,8 +22,9 @@ REAL = "os.path.dirname(open('/proc/self/cmdline').read().split(chr(0))[1])"
 class Gate:
     """A file that appears in the nodes' folder `runtime`, which every sandbox can read."""
 
-    def __init__(self) -> None:
-        self.name = "gate-" + secrets.token_hex(8)
+    def __init__(self, name: str = "") -> None:
+        """Give a name only to open a gate at which stored code waits."""
+        self.name = name or "gate-" + secrets.token_hex(8)
         folder = REAL if sandbox_probe.why_not() else MOUNTED
         self.is_open = f"os.path.exists({folder} + '/{self.name}')"  # an expression
         self.script = f"import os, time\nwhile not {self.is_open}:\n    time.sleep(0.1)\n"

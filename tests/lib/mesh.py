@@ -193,8 +193,6 @@ class Mesh:
             text = node.try_json(path)
             if text is not None:
                 text.pop("stale_ms", None)
-                if any(other.program != node.program for other in self.nodes):
-                    text.pop("links", None)  # new in 0.5.0
                 if "warnings" in text:
                     text["warnings"] = [each for each in text["warnings"] if each["kind"] != "stale"]
             said.append(text)

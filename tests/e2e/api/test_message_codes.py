@@ -8,10 +8,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import released
 import zips
+from data_folders import WITH_ITS_PYTHON, unpack
 from gradescope_course import RUNNER, SCRIPT, grade
 from node import PROGRAM, ROOT, SANITIZED, Node, environment
+from released import compile_tree
 
 # Each text that a program once matched, and another wording. The tables of released sentences stay as they are.
 REWORDINGS = {
@@ -107,14 +108,10 @@ def check_program(program: str, folder: Path) -> None:
 
 
 def check_stored(program: str, folder: Path) -> None:
-    try:
-        earlier = released.program(released.V0_3)
-    except released.NoHistory as reason:
-        pytest.skip(str(reason))
-    python = ("--python", "/usr/bin/python3")  # 0.3.0 needs os.memfd_create(), which some builds of Python lack
-    with Node(folder, *python, program=earlier) as node:
-        ids = submit_all(node)
-    with Node(folder, *python, program=program) as node:
+    """0.3.0 has stored the evaluations of submit_all()."""
+    folder.mkdir(exist_ok=True)
+    ids = unpack("cases/format-5-messages", folder)
+    with Node(folder, program=program, env=WITH_ITS_PYTHON) as node:
         check_decisions(node, program, ids)
 
 
@@ -138,6 +135,6 @@ def test_another_wording_changes_no_decision(tmp_path: Path) -> None:
         for old, new in pairs.items():
             text = text.replace(old, new)
         (tree / path).write_text(text, encoding="utf-8")
-    released.compile_tree(str(tree))
+    compile_tree(str(tree))
     for check in (check_program, check_stored):
         check(str(tree / "build" / "testmesh"), tmp_path / check.__name__)

@@ -7,9 +7,9 @@ from pathlib import Path
 from typing import Iterator
 
 import pytest
-import released
 import zips
 from course import STAFF, Course, token_options
+from data_folders import unpack
 from node import PROGRAM, Node, environment
 
 pytestmark = pytest.mark.ci
@@ -60,21 +60,17 @@ def test_namesakes_are_never_guessed(node: Node) -> None:
         assert [row["mark"] for row in course.read()["students"][1:]] == [None, mark]
 
 
-@pytest.mark.soak
 def test_links_of_the_first_assignments_stay(tmp_path: Path) -> None:
+    """The first release with assignments has stored these rosters. The archive has the key of the links."""
     rosters = ["ID,Name,Gruppe,Bewertung,Bestwertung\nTeilnehmer/in1,Ivo,Standard-Gruppe,,20\n"
                "Teilnehmer/in2,Tess,Standard-Gruppe,,20\n",
                "Name;Vorname\nOkoro;Uta\n", "Name,Tutor,Email\nAna,tutor@example.org,ana@example.org\n",
                "Nome,Número\nRui,7001\n", "Eva <eva@example.org>\n", "Eva\n"]
-
-    def add_all(course: Course) -> set[object]:
+    stored = unpack("cases/format-3-rosters", tmp_path)
+    with Node(tmp_path, *token_options(tmp_path)) as node:
+        course = Course(node, STAFF, stored["id"])
         for roster in rosters:
             assert course.ask("POST", course.path + "/roster", [("roster", roster)]).status == 200
-        links = re.findall(rb"tml_\w+", course.ask("GET", course.path + "/links.csv").body)
-        return {*links, *((row["id"], row["project"]) for row in course.read()["students"])}
-
-    with Node(tmp_path, *token_options(tmp_path), program=released.program(released.V0_2A)) as old:
-        course = Course.create(old, STAFF, TESTS, rosters[0])
-        students = add_all(course)
-    with Node(tmp_path, *token_options(tmp_path)) as new:
-        assert add_all(Course(new, STAFF, course.id)) == students
+        links = course.ask("GET", course.path + "/links.csv").body.decode()
+        assert set(re.findall(r"tml_\w+", links)) == set(stored["links"])
+        assert {row["id"]: row["project"] for row in course.read()["students"]} == stored["projects"]

@@ -7,11 +7,11 @@ from pathlib import Path
 from typing import Iterator
 
 import pytest
-import released
 import zips
 from course import STAFF, Course, token_options
+from data_folders import WITH_ITS_PYTHON, unpack
 from desk import FIXED, GOOD, HALF, Desk
-from node import PROGRAM, FULL, Node
+from node import FULL, Node
 
 pytestmark = pytest.mark.ci
 
@@ -328,12 +328,11 @@ def test_any_sequence_ends_as_one_fresh_run(school: Node, tmp_path: Path, kind: 
 
 @pytest.mark.soak
 def test_a_time_limit_of_0_3_outlasts_several_reruns(tmp_path: Path) -> None:
-    with Node(tmp_path / "node", program=released.program(released.V0_3)) as old:
-        desk = Desk(old, tmp_path)
-        desk.program = old.program
-        desk.type("run class --tests first --test-timeout 200s")
-        desk.program = PROGRAM
-    with Node(tmp_path / "node") as desk.node:
+    """0.3.0 has stored `run class --tests first --test-timeout 200s`."""
+    stored = unpack("cases/format-5-time-limit", tmp_path)
+    with Node(tmp_path, env=WITH_ITS_PYTHON) as node:
+        desk = Desk(node, tmp_path / "desk")
+        desk.id = stored["id"]
         for folder in "fixed", "first":
             assert "test_timeout differs" not in desk.type(f"rerun ID --tests {folder}")
         assert desk.marks == [10, 10] and "test_timeout stays 200 s" in desk.type("rerun ID --tests fixed")

@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import released
+from data_folders import WITH_ITS_PYTHON, unpack
 from node import Node
 from small_class import CLASS, GOOD, STARTER, STARTER_CLASS, TESTS, grade, marks
 
@@ -63,29 +63,18 @@ def test_a_hidden_line_matches_although_the_empty_project_cannot_be_set_up(node:
 
 
 @pytest.mark.soak
-def test_the_last_release_keeps_its_marks_and_new_runs_are_corrected(tmp_path: Path) -> None:
-    try:
-        program = released.program(released.V0_2B)
-    except released.NoHistory as why:
-        pytest.skip(str(why))
-
-    def grade_all(node: Node) -> list[Any]:
-        return [grade(node, CLASS, tests=RENAMED), grade(node, STARTER_CLASS, tests=STARTER),
-                grade(node, CLASS, tests=STARTER, solution={"calc.py": GOOD, "shapes.py": "area = max\n"}),
-                grade(node, CLASS, tests={"test_calc.py": TESTS}, solution={"calc.py": "import yaml\n"})]
-
-    with Node(tmp_path, program=program) as old:
-        stored = grade_all(old)
-        assert [marks(document) for document in stored] == [[10, 5], [10, 10], [10, 10], [20, 10]]
-        assert "SECRET" in read_as_student(old, stored[0])
-        # The source does not show these functions, so the solution's weights have only the changed ids.
-        wrapped = "wrap = lambda test: test\n" + DOCUMENTED.replace("def ", "@wrap\ndef ")
-        stored.append(grade(old, CLASS, tests={**RENAMED, "test_calc.py": wrapped}, solution={"calc.py": GOOD}))
-    with Node(tmp_path) as node:
-        assert [marks(node.wait_done(document["id"])) for document in stored] == list(map(marks, stored))
+def test_stored_marks_of_0_2_stay_and_new_runs_are_corrected(tmp_path: Path) -> None:
+    """The archive has the four classes below, whose marks were wrong, and the first one showed its hidden test. A
+    fifth is the first with a solution and with decorated tests, so its weights have only the changed ids."""
+    stored = unpack("cases/format-4-renamed-ids", tmp_path)["classes"]
+    with Node(tmp_path, env=WITH_ITS_PYTHON) as node:
+        assert [marks(node.wait_done(each["id"])) for each in stored] == [each["marks"] for each in stored]
         assert "SECRET" not in read_as_student(node, stored[0])
         for document in stored[0], stored[-1]:
             again = node.request("POST", f"/evaluation/{document['id']}/rerun", "{}",
                                  {"Content-Type": "application/json"})
             assert marks(node.wait_done(again.json()["id"])) == [20, 10]
-        assert [marks(document) for document in grade_all(node)] == [[20, 10], *[[None, None]] * 3]
+        fresh = [grade(node, CLASS, tests=RENAMED), grade(node, STARTER_CLASS, tests=STARTER),
+                 grade(node, CLASS, tests=STARTER, solution={"calc.py": GOOD, "shapes.py": "area = max\n"}),
+                 grade(node, CLASS, tests={"test_calc.py": TESTS}, solution={"calc.py": "import yaml\n"})]
+        assert [marks(document) for document in fresh] == [[20, 10], *[[None, None]] * 3]

@@ -5,10 +5,10 @@ from pathlib import Path
 from typing import Iterator
 
 import pytest
-import released
 from course import STAFF, token_options
+from data_folders import WITH_ITS_PYTHON, unpack
 from desk import Desk
-from node import PROGRAM, Node
+from node import Node
 
 pytestmark = pytest.mark.ci
 
@@ -98,16 +98,11 @@ def test_a_list_beside_the_settings_comes_before_the_students(node: Node, tmp_pa
 
 @pytest.mark.soak
 def test_stored_tests_with_slips_keep_marking(tmp_path: Path) -> None:
-    options = token_options(tmp_path)
-    with Node(tmp_path / "node", *options, program=released.program()) as old:
-        desk = Desk(old, tmp_path, STAFF)
-        write(desk, slips={"test_plot.py": RETURNS, "test_a.py": A, "testmesh.ini": TYPO},
-              less={"test_plot.py": B, **hide()}, renamed={"test_b.py": B, "test_a.py": A, **hide()})
-        desk.program = old.program
-        desk.output("run class --tests slips --name week")
-        desk.output("assignment new lab --tests slips --solution solution --roster roster.csv")
-        desk.program = PROGRAM
-    with Node(tmp_path / "node", *options) as desk.node:
+    """0.8.0 has stored the class `week` and the assignment `lab`, with RETURNS, TYPO, and A as test_a.py."""
+    unpack("cases/format-10-slips", tmp_path)
+    with Node(tmp_path, *token_options(tmp_path), env=WITH_ITS_PYTHON) as node:
+        desk = Desk(node, tmp_path / "desk", STAFF)
+        write(desk, less={"test_plot.py": B, **hide()}, renamed={"test_b.py": B, "test_a.py": A, **hide()})
         assert "20.00" in desk.output("rerun week --changed class/piet") and desk.exit_code < 2
         desk.output("assignment add lab class")
         assert "20.00" in desk.output("watch lab")

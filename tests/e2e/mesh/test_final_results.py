@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import shutil
 import subprocess
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
 import pytest
-import released
 import zips
 from course import STAFF, Course, mesh_with_tokens
+from data_folders import WITH_ITS_PYTHON, unpack
 from described import check, described
 from gate import Gate
 from mesh import AGREE_S, Mesh
@@ -138,18 +137,13 @@ def test_the_key_of_a_lost_result_gets_another_id(own_node: Node) -> None:
     assert second != first and own_node.wait_done(second)["warnings"] == []
 
 
-def previous_release() -> str:
-    try:
-        return released.program(released.V0_3)
-    except released.NoHistory as why:
-        pytest.skip(str(why))
-
-
-def upgrade(mesh: Mesh) -> None:
-    mesh.kill_all()
+def start_stored(mesh: Mesh, case: str) -> Any:
+    """Starts the nodes on the data folders that a mesh of 0.3.0 had when it was killed. Returns its responses."""
+    stored = unpack(f"cases/format-5-{case}", Path(mesh.folder))
     for node in mesh.nodes:
-        node.program = PROGRAM
+        node.env = WITH_ITS_PYTHON
     mesh.start()
+    return stored
 
 
 def provisional_rows(course: Course) -> list[str]:
@@ -207,12 +201,10 @@ def test_a_retry_counts_the_replicas_that_have_returned(tmp_path: Path) -> None:
 
 @pytest.mark.soak
 def test_a_stored_provisional_mark_is_marked_again_on_request(tmp_path: Path) -> None:
-    gate = Gate()
+    """The archive has the outcome of mark_cy_alone()."""
     with mesh_with_tokens(tmp_path, 2) as mesh:
-        mesh[0].program = mesh[1].program = previous_release()
-        course = mark_cy_alone(mesh, gate)
-        stored = course.students()
-        upgrade(mesh)
+        stored = start_stored(mesh, "provisional")
+        course, gate = Course(mesh[0], STAFF, stored["id"]), Gate(stored["gate"])
         gate.open(*mesh.nodes)
         course.hand_in("Ana", {"work.py": "pass  # gives the other attempt the time to run again\n"})
         course.wait_marked()
@@ -255,23 +247,11 @@ def test_a_key_in_both_halves_has_two_evaluations_and_then_one_answer(tmp_path: 
 
 @pytest.mark.soak
 def test_stored_twins_of_an_attempt_warn_in_the_exports_of_all_nodes(tmp_path: Path) -> None:
-    """The node of the second request has cancelled it, so it lists no attempt at all."""
+    """Node 2 took twelve hand-ins while the others were paused, and refused them with 503. The others then took the
+    same keys without it. Node 2 has cancelled its requests, so it lists no attempt at all."""
     with mesh_with_tokens(tmp_path, 3) as mesh:
-        for node in mesh.nodes:
-            node.program = previous_release()
-        course = Course.create(mesh.start()[2], STAFF, {"test_a.py": "def test_a():\n    import work\n"}, "Ana\n")
-        mesh[0].pause()
-        mesh[1].pause()
-        names = [f"key-{number}" for number in range(12)]  # node 2 is the home of some
-        with ThreadPoolExecutor(len(names)) as pool:
-            sent = pool.map(lambda key: course.send("Ana", {"work.py": "pass\n"}, Idempotency_Key=key), names)
-            assert {answer.status for answer in sent} == {503}
-        mesh.kill_all()
-        course.node = mesh.start(mesh[0], mesh[1])[0]
-        for key in names:
-            course.hand_in("Ana", {"work.py": "pass\n"}, Idempotency_Key=key)
-        course.wait_marked()
-        upgrade(mesh)
+        stored = start_stored(mesh, "twin-attempts")
+        course = Course(mesh[0], STAFF, stored["id"])
         for course.node in mesh.nodes:
             mesh.wait(lambda: "two requests" in str(course.read()["warnings"]), "the warning", AGREE_S)
             assert "two-requests" in [each["kind"] for each in course.get(f"/evaluation/{course.id}")["warnings"]]
@@ -279,17 +259,14 @@ def test_stored_twins_of_an_attempt_warn_in_the_exports_of_all_nodes(tmp_path: P
 
 @pytest.mark.soak
 def test_two_stored_requests_under_one_id_both_stay_with_a_warning(tmp_path: Path) -> None:
-    upload = coins()
+    """The archive has the outcome of submit_in_both_halves(), and its upload."""
     with Mesh(tmp_path, 4, start=False) as mesh:
-        for node in mesh.nodes:
-            node.program = previous_release()
-        sides = submit_in_both_halves(mesh.start(), upload)
-        id = sides[0][0]
+        stored = start_stored(mesh, "two-requests")
+        id, sides = stored["id"], stored["outcomes"]
         assert sides[0] != sides[2]
-        upgrade(mesh)
-        assert mesh[0].submit(upload, headers=KEY) == id
+        assert mesh[0].submit((tmp_path / "upload.zip").read_bytes(), headers=KEY) == id
         mesh.wait(lambda: all(kinds(node, id) == ["two-requests"] for node in mesh.nodes), "the warnings", AGREE_S)
-        assert [(id, outcomes(node, id)) for node in mesh.nodes] == sides
+        assert [outcomes(node, id) for node in mesh.nodes] == sides
         assert f"two requests under the id {id}" in client(mesh[0], "mesh")
 
         before = own_row(mesh[0])["counters"]["sync"]

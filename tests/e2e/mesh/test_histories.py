@@ -8,13 +8,11 @@ import queue
 import shutil
 import subprocess
 import sys
-from collections import Counter
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 from typing import Callable, Iterator
 
 import pytest
-import released
 from checker import history, judge
 from checker.cluster import FAKETIME
 from front import find_nginx
@@ -30,14 +28,13 @@ pytestmark = [
 
 FIRST, LAST = map(int, os.environ.get("TESTMESH_HISTORIES", "0-7" if FULL else "0-0").split("-"))
 AT_ONCE = 8  # a history mostly waits
-OLD_SEEDS = (0, 5, 7, 8)  # these break a cache that is in use; the first use after a start would find the damage
 
-Record = Callable[[str, int], "Future[Path]"]
+Record = Callable[[int], "Future[Path]"]
 
 
 @pytest.fixture(scope="module")
 def record(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Record]:
-    """Queues the recording of a history, given a program and a seed. The result is the history's file."""
+    """Queues the recording of a history, given its seed. The result is the history's file."""
     try:
         Network(1).close()
     except NoNamespaces as error:
@@ -48,9 +45,9 @@ def record(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Record]:
     for number in range(AT_ONCE):
         uid_ranges.put(number)
 
-    def run(program: str, seed: int, folder: Path) -> Path:
+    def run(seed: int, folder: Path) -> Path:
         uid_range = uid_ranges.get()
-        env = {**os.environ, "TESTMESH_PROGRAM": program, "PYTHONPATH": os.path.join(ROOT, "tests", "lib")}
+        env = {**os.environ, "TESTMESH_PROGRAM": PROGRAM, "PYTHONPATH": os.path.join(ROOT, "tests", "lib")}
         command = [sys.executable, "-m", "checker", "record", str(seed), folder, shared, str(uid_range)]
         ended = subprocess.run(command, env=env, capture_output=True, text=True)
         uid_ranges.put(uid_range)
@@ -59,8 +56,8 @@ def record(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Record]:
 
     with ThreadPoolExecutor(AT_ONCE) as pool, contextlib.ExitStack() as stack:
 
-        def submit(program: str, seed: int) -> Future[Path]:
-            future = pool.submit(run, program, seed, tmp_path_factory.mktemp(f"seed-{seed}-") / "run")
+        def submit(seed: int) -> Future[Path]:
+            future = pool.submit(run, seed, tmp_path_factory.mktemp(f"seed-{seed}-") / "run")
             stack.callback(future.cancel)  # after -x or an interrupt
             return future
 
@@ -71,7 +68,7 @@ def record(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Record]:
 def histories(record: Record, request: pytest.FixtureRequest) -> dict[int, Future[Path]]:
     """Queues the seeds of all selected tests, so that they run side by side."""
     seeds = [item.callspec.params["seed"] for item in request.session.items if item.function is test_the_promises_hold]
-    return {seed: record(PROGRAM, seed) for seed in seeds}
+    return {seed: record(seed) for seed in seeds}
 
 
 def with_body(event: history.Event, action: str, **fields: object) -> history.Event:
@@ -112,17 +109,3 @@ def test_the_promises_hold(histories: dict[int, Future[Path]], seed: int) -> Non
         assert judge.violations([spoil(event) if event.status == 200 else event for event in events]), spoil.__name__
     for folder in filter(Path.is_dir, path.parent.iterdir()):
         shutil.rmtree(folder)
-
-
-@pytest.mark.soak
-def test_the_release_before_the_promises_breaks_each_of_them(record: Record) -> None:
-    try:
-        program = released.program(released.V0_2B)
-    except released.NoHistory as why:
-        pytest.skip(str(why))
-    broken: set[int] = set()
-    for seed, future in [(seed, record(program, seed)) for seed in OLD_SEEDS]:
-        counts = Counter(violation.promise for violation in judge.violations(history.load(future.result())))
-        print(f"seed {seed}: violations by promise: {dict(counts)}")
-        broken.update(counts)
-    assert broken == set(judge.RULES)

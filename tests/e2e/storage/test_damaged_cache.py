@@ -8,7 +8,6 @@ from pathlib import Path
 
 import damage
 import pytest
-import released
 import zips
 from node import Node
 
@@ -124,13 +123,14 @@ def test_a_copied_environment_is_sound(tmp_path: Path) -> None:
 
 
 @pytest.mark.soak
-def test_an_environment_of_the_last_release_is_adopted(tmp_path: Path) -> None:
-    try:
-        program = released.program(released.V0_2A)
-    except released.NoHistory as why:
-        pytest.skip(str(why))
-    with Node(tmp_path, program=program) as old:
-        mark_class(old)
+def test_an_environment_without_checksums_is_adopted(tmp_path: Path) -> None:
+    """The first 0.2.0 wrote no manifest, and a writable marker. An environment works only at the path and with the
+    Python of its installation, so no archive can have one."""
+    with Node(tmp_path) as node:
+        mark_class(node)
+    (manifest,), (marker,) = (Path(node.data).glob(KINDS[kind][0]) for kind in ("env-manifest", "marker"))
+    manifest.unlink()
+    marker.chmod(0o644)
     with Node(tmp_path) as node:
         mark_class(node)
         log = Path(node.log).read_text()

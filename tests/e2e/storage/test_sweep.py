@@ -14,7 +14,6 @@ from pathlib import Path
 import damage
 import exposition
 import pytest
-import released
 import zips
 from course import STAFF, Course, token_options
 from node import PROGRAM, Node, environment
@@ -23,8 +22,8 @@ RESULT, RECORDS, BLOB, TREE = "evals/2*/*.json", "snap/*.jsonl", "blobs/*/*.zst"
 LONG_AGO = (1_000_000_000, 1_000_000_000)
 
 
-def command(*words: str | Path, code: int = 0, program: str = PROGRAM) -> str:
-    done = subprocess.run([program, *words], capture_output=True, text=True, check=False, env=environment())
+def command(*words: str | Path, code: int = 0) -> str:
+    done = subprocess.run([PROGRAM, *words], capture_output=True, text=True, check=False, env=environment())
     assert done.returncode == code, done
     return done.stdout + done.stderr
 
@@ -116,23 +115,6 @@ def test_a_damaged_backup_is_named_and_repaired(data: Path, backup: Path, tmp_pa
     command("backup", backup, "--data", data)
     assert contents(backup) == before
     assert_restores(backup, tmp_path / "new")
-
-
-@pytest.mark.parametrize("release", [pytest.param(released.V0_8, id="0.8.0", marks=pytest.mark.ci),
-                                     pytest.param(released.V0_3, id="0.3.0", marks=pytest.mark.soak)])
-def test_a_backup_of_an_earlier_release(tmp_path: Path, release: str) -> None:
-    try:
-        old = released.program(release)
-    except released.NoHistory as why:
-        pytest.skip(str(why))
-    backup = tmp_path / "backup"
-    with Node(tmp_path, program=old) as node:
-        grade_and_adjust(node)
-    command("backup", backup, "--data", node.data, program=old)
-    command("verify", node.data)
-    assert_restores(backup, tmp_path / "first")
-    command("backup", backup, "--data", node.data)
-    assert_restores(backup, tmp_path / "second")
 
 
 @pytest.mark.parametrize("kind", [RESULT, RECORDS, BLOB, TREE, "node.a.json"])

@@ -4,22 +4,23 @@ from __future__ import annotations
 import contextlib
 import csv
 import io
+import json
 import re
 import subprocess
 from pathlib import Path
-from typing import Any, Iterator
+from typing import Any, Iterable, Iterator
 
 import calculators
 import pytest
 import zips
 from course import STAFF, Course, ask, token_options
-from data_folders import CLASSES, FOLDER, MADE_BY, WITH_ITS_PYTHON, assert_kept, evaluate, format_of, read, unpack
+from data_folders import CLASSES, FOLDER, WITH_BACKUP, WITH_ITS_PYTHON, assert_kept, evaluate, format_of, read, unpack
 from node import PROGRAM, Node
 
 ARCHIVES = sorted(path.name.partition(".")[0] for path in FOLDER.glob("*.tar.xz"))
 # The first format whose tests run today as they did then, and whose warnings give today's advice.
 SAME_MARKING = 10
-RERUN_IN_CI = ("format-1", "format-11")
+IN_CI = ("format-1", WITH_BACKUP[-1])
 OLDER_TESTS = "An older release has stored the tests"
 
 Responses = dict[str, Any]
@@ -31,6 +32,11 @@ def start(folder: Path, is_warm: bool = False) -> Iterator[Node]:
         yield node
     assert not list(folder.glob("data/quarantine/*"))
     subprocess.run([PROGRAM, "verify", node.data], check=True)
+
+
+def sized(archives: Iterable[str]) -> list[Any]:
+    """Returns parameters of which CI takes only the oldest and the newest format."""
+    return [pytest.param(name, marks=() if name in IN_CI else pytest.mark.soak) for name in archives]
 
 
 def without_advice(value: Any) -> Any:
@@ -81,7 +87,7 @@ def test_a_data_folder_reads_the_same(archive: str, tmp_path: Path) -> None:
         assert_claims_no_more(node, archive, responses)
 
 
-@pytest.mark.parametrize("archive", MADE_BY)
+@pytest.mark.parametrize("archive", WITH_BACKUP)
 def test_a_restored_backup_reads_the_same(archive: str, tmp_path: Path) -> None:
     responses = unpack(archive, tmp_path)
     subprocess.run([PROGRAM, "restore", "--data", tmp_path / "new" / "data", tmp_path / "backup"], check=True)
@@ -89,8 +95,20 @@ def test_a_restored_backup_reads_the_same(archive: str, tmp_path: Path) -> None:
         assert_reads_the_same(node, archive, responses)
 
 
-@pytest.mark.parametrize("archive", [pytest.param(name, marks=() if name in RERUN_IN_CI else pytest.mark.soak)
-                                     for name in ARCHIVES])
+@pytest.mark.parametrize("archive", sized(WITH_BACKUP))
+def test_a_backup_of_an_earlier_release_can_be_updated(archive: str, tmp_path: Path) -> None:
+    responses = unpack(archive, tmp_path)
+    data, backup, restored = tmp_path / "data", tmp_path / "backup", tmp_path / "new" / "data"
+    subprocess.run([PROGRAM, "verify", data], check=True)
+    [records] = (backup / "nodes").iterdir()  # named after the node's id, which the archive's data folder lacks
+    (data / "node.a.json").write_text(json.dumps({"nid": records.name}))
+    subprocess.run([PROGRAM, "backup", "--data", data, backup], check=True)
+    subprocess.run([PROGRAM, "restore", "--data", restored, backup], check=True)
+    with start(restored.parent) as node:
+        assert_reads_the_same(node, archive, responses)
+
+
+@pytest.mark.parametrize("archive", sized(ARCHIVES))
 def test_a_rerun_ends_and_the_earlier_evaluation_keeps_its_marks(archive: str, tmp_path: Path) -> None:
     responses = unpack(archive, tmp_path)
     with start(tmp_path, is_warm=True) as node:
@@ -105,6 +123,7 @@ def test_a_rerun_ends_and_the_earlier_evaluation_keeps_its_marks(archive: str, t
                 assert marks(rerun) == marks(before), before["name"]
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("name", ["points", "skips"])
 def test_a_rerun_of_tests_without_control_runs_gives_the_marks_of_a_new_upload(name: str, tmp_path: Path) -> None:
     stored = evaluations(unpack("format-2-classes", tmp_path))
@@ -114,7 +133,7 @@ def test_a_rerun_of_tests_without_control_runs_gives_the_marks_of_a_new_upload(n
         assert marks(evaluate(node, path + "/rerun", {})) == marks(evaluate(node, path + "/rerun", tests))
 
 
-@pytest.mark.parametrize("archive", [name for name in ARCHIVES if format_of(name) >= SAME_MARKING])
+@pytest.mark.parametrize("archive", sized(name for name in ARCHIVES if format_of(name) >= SAME_MARKING))
 def test_an_open_assignment_goes_on(archive: str, tmp_path: Path) -> None:
     [assignment] = [found for path, found in unpack(archive, tmp_path).items() if path.startswith("/assignments/")]
     with start(tmp_path, is_warm=True) as node:

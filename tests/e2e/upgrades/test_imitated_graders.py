@@ -1,17 +1,20 @@
-"""Tests that commit 3fc932f7 has stored for the imitations of other graders give no wrong mark today."""
+"""Tests that commit 3fc932f7 has stored for the imitations of other graders give no wrong mark today.
+
+For each of the LESSONS, the archive has a class of Ana and Rui, and an assignment that Eva has not handed in yet.
+"""
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Any, Iterator, NamedTuple
+from typing import Any, NamedTuple
 
 import classrooms
 import gradescope_course
 import ipynb
 import pytest
-import released
 import zips
 from course import STAFF, Course, ask, token_options
-from node import PROGRAM, Node
+from data_folders import WITH_ITS_PYTHON, unpack
+from node import Node
 
 Files = dict[str, str]
 Marks = dict[str, Any]
@@ -70,38 +73,25 @@ def marks(document: Any) -> Marks:
     return {name: row["nota"] for name, row in document["projects"].items()}
 
 
-@pytest.fixture
-def old_node(tmp_path: Path) -> Iterator[Node]:
-    with Node(tmp_path, *token_options(tmp_path), program=released.program(released.V0_2A)) as node:
-        yield node
-
-
 @pytest.mark.parametrize("name", LESSONS)
-def test_equal_files_never_get_two_marks(old_node: Node, name: str) -> None:
-    node, lesson = old_node, LESSONS[name]
-    stored = grade(node, lesson)
-    path, before = f"/evaluation/{stored['id']}", marks(stored)
-    course = Course.create(node, STAFF, lesson.tests, "Ana\nRui\nEva\n")
-    course.hand_in("Ana", lesson.ana)
-    course.hand_in("Rui", lesson.rui)
-    in_course = course.wait_marked()
+def test_equal_files_never_get_two_marks(name: str, tmp_path: Path) -> None:
+    lesson, stored = LESSONS[name], unpack("cases/format-3-imitated-graders", tmp_path)[name]
+    path, before, in_course = f"/evaluation/{stored['class']}", stored["marks"], stored["assignment_marks"]
     assert None not in [*before.values(), in_course["Ana"], in_course["Rui"]]
-    node.stop()
-    node.program = PROGRAM
-    node.start()
-
-    assert (marks(course.get(path)), course.wait_marked()) == (before, in_course)
-    fresh = marks(grade(node, lesson))
-    assert fresh != before
-    tests = ("tests", "tests.zip", zips.of_files(lesson.tests))
-    if name in FORMATS:
-        assert "send the tests again" in ask(node, STAFF, "POST", path + "/rerun", {}).json()["detail"]
-    else:
-        late = marks(evaluate(node, path + "/rerun", [pack(Eva=lesson.rui)]))
-        assert late["Eva"] == late["Rui"]
-    assert marks(evaluate(node, path + "/rerun?force=1", [tests])) == fresh
-    course.hand_in("Eva", lesson.rui)
-    assert course.wait_marked() == in_course
-    assert course.ask("POST", course.path + "/tests", [tests]).json()["tests"]["marking_rules"] == 1
-    renewed = course.wait_marked()
-    assert renewed["Eva"] == renewed["Rui"] and renewed != in_course
+    with Node(tmp_path, *token_options(tmp_path), env=WITH_ITS_PYTHON) as node:
+        course = Course(node, STAFF, stored["assignment"])
+        assert (marks(course.get(path)), course.wait_marked()) == (before, in_course)
+        fresh = marks(grade(node, lesson))
+        assert fresh != before
+        tests = ("tests", "tests.zip", zips.of_files(lesson.tests))
+        if name in FORMATS:
+            assert "send the tests again" in ask(node, STAFF, "POST", path + "/rerun", {}).json()["detail"]
+        else:
+            late = marks(evaluate(node, path + "/rerun", [pack(Eva=lesson.rui)]))
+            assert late["Eva"] == late["Rui"]
+        assert marks(evaluate(node, path + "/rerun?force=1", [tests])) == fresh
+        course.hand_in("Eva", lesson.rui)
+        assert course.wait_marked() == in_course
+        assert course.ask("POST", course.path + "/tests", [tests]).json()["tests"]["marking_rules"] == 1
+        renewed = course.wait_marked()
+        assert renewed["Eva"] == renewed["Rui"] and renewed != in_course

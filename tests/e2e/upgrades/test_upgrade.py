@@ -18,7 +18,7 @@ import zips
 from mesh import Member, Mesh
 from node import PROGRAM, environment
 
-pytestmark = pytest.mark.ci
+pytestmark = pytest.mark.soak
 
 ADVICE = "stop all nodes, install, start all"
 MODULES, TESTS = 2, 2
@@ -80,7 +80,7 @@ def check_that_the_upgrade_is_named(new: Member, old: list[Member]) -> None:
 
 def test_an_upgrade_of_one_node_at_a_time_loses_nothing(tmp_path: Path) -> None:
     try:
-        program = released.program(released.V0_8)
+        program = released.program()
     except released.NoHistory as why:
         pytest.skip(str(why))
     with Mesh(tmp_path, 3, ["--slots", "1"], start=False) as mesh:

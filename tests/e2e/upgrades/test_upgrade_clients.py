@@ -1,4 +1,4 @@
-"""The client and the plugin of 0.8.0 work with today's node, and today's refuse a node of 0.8.0."""
+"""The client and the plugin of 0.9.0 work with today's node, and today's refuse a node of 0.9.0."""
 from __future__ import annotations
 
 import subprocess
@@ -8,6 +8,7 @@ import plugin_runs
 import pytest
 import released
 from course import STAFF, Course, ask, token_options
+from data_folders import WITH_ITS_PYTHON, unpack
 from node import HANG_S, PROGRAM, Node, environment
 
 pytestmark = pytest.mark.ci
@@ -15,13 +16,13 @@ pytestmark = pytest.mark.ci
 CODE = {"calc.py": "def add(a, b):\n    return a + b\n"}
 TESTS = {"test_calc.py": "from calc import add\n\ndef test_add():\n    assert add(1, 2) == 3\n\n"
                          "def test_wrong():\n    assert add(1, 1) == 3\n"}
-REFUSAL = "runs testmesh 0.8.0, which is older than this"
+REFUSAL = "runs testmesh 0.9.0, which is older than this"
 
 
 @pytest.fixture(scope="module")
 def last_program() -> str:
     try:
-        return released.program(released.V0_8)
+        return released.program()
     except released.NoHistory as why:
         pytest.skip(str(why))
 
@@ -40,6 +41,7 @@ def check_failure(done: subprocess.CompletedProcess[str]) -> None:
     assert done.returncode == 1 and "test_wrong" in done.stdout, done
 
 
+@pytest.mark.soak
 def test_the_last_client_and_plugin_work_with_this_node(last_program: str, tmp_path: Path) -> None:
     project = plugin_runs.write(tmp_path / "calc", {**CODE, **TESTS})
     tests = plugin_runs.write(tmp_path / "tests", TESTS)
@@ -64,6 +66,7 @@ def test_the_last_client_and_plugin_work_with_this_node(last_program: str, tmp_p
             assert "1 failed, 1 passed" in done.stdout and "older" not in done.stdout, done
 
 
+@pytest.mark.soak
 def test_the_last_node_is_refused_until_it_is_upgraded(last_program: str, tmp_path: Path) -> None:
     project = plugin_runs.write(tmp_path / "calc", {**CODE, **TESTS})
     with Node(tmp_path / "node", *token_options(tmp_path), program=last_program) as node:
@@ -92,21 +95,18 @@ def test_the_last_node_is_refused_until_it_is_upgraded(last_program: str, tmp_pa
         assert ask(node, STAFF, "GET", "/evaluation").json()["items"][0]["rerun_of"] == first["id"]
 
 
-def test_settings_that_the_last_release_stored_or_wrote_stay_usable(last_program: str, tmp_path: Path) -> None:
-    slips = {**TESTS, "testmesh.ini": "colour = red\n[hiden]\ntest_calc.py = count\n"}
+def test_settings_that_0_8_stored_or_wrote_stay_usable(tmp_path: Path) -> None:
+    """The archive has a class and an assignment with TESTS, whose testmesh.ini has an unknown key and section. The
+    recipe is that of a run with `--dist load`."""
+    stored = unpack("cases/format-10-unknown-settings", tmp_path)
+    recipe = stored["recipe"]
     project = plugin_runs.write(tmp_path / "calc", {**CODE, "test_a.py": "def test(): pass\n"})
-    tests = plugin_runs.write(tmp_path / "tests", slips)
-    with Node(tmp_path / "node", *token_options(tmp_path), program=last_program) as node:
-        course = Course.create(node, STAFF, slips, "Ana\n")
-        check_failure(run_client(last_program, node, "run", project, "--tests", tests, "--name", "class"))
-        assert run_client(last_program, node, "run", project, "--name", "own", "--dist", "load").returncode == 0
-        recipe = run_client(last_program, node, "show", "own", "--recipe").stdout
-    with Node(tmp_path / "node", *token_options(tmp_path)) as node:
-        course.node = node
+    tests = plugin_runs.write(tmp_path / "tests", TESTS)
+    with Node(tmp_path, *token_options(tmp_path), is_warm=True, env=WITH_ITS_PYTHON) as node:
+        course = Course(node, STAFF, stored["id"])
         course.hand_in("Ana", CODE)
         assert course.wait_marked() == {"Ana": 10}
         check_failure(run_client(PROGRAM, node, "rerun", "class"))
-        (tests / "testmesh.ini").unlink()
         heir = run_client(PROGRAM, node, "rerun", "class", "--tests", tests)
         assert heir.returncode == 4 and 'previous testmesh.ini: unknown key "colour"' in heir.stderr, heir
         (project / "testmesh.ini").write_text(recipe)
