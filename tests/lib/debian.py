@@ -25,8 +25,8 @@ def bootstrap(root: str, release: str, *packages: str) -> None:
     """Like Debian's installer and images, it adds the security archive, which has clang 22 for Debian 12."""
     proxies = {f"{kind}_proxy": address for kind in ("http", "https")
                if (address := run("apt-config", "dump", "--format", "%v%n", f"Acquire::{kind}::Proxy").strip())}
-    run("debootstrap", "--variant=minbase", "--include=" + ",".join(packages), release, root, find_mirror("Debian"),
-        **proxies)
+    included = ["--include=" + ",".join(packages)] if packages else []
+    run("debootstrap", "--variant=minbase", *included, release, root, find_mirror("Debian"), **proxies)
     with Path(root, "etc/apt/sources.list").open("a") as sources:
         print("deb", find_mirror("Debian-Security"), f"{release}-security main", file=sources)
     for path in Path("/", APT_SETTINGS).iterdir():
