@@ -20,6 +20,7 @@ import venv
 from pathlib import Path
 from typing import Any
 
+import forked_pytest
 from packaging.requirements import Requirement
 from plugin_runs import command, write
 
@@ -41,14 +42,14 @@ def with_metadata(name: str, files: dict[str, str], version: str = "1.0", tag: s
 
 class Caller:
     def __init__(self, folder: Path, *packages: str) -> None:
-        """With `packages`, pip installs these, which must include pytest."""
+        """With `packages`, pip installs these, which must include pytest. Without a version, pytest is borrowed."""
         venv.create(folder, symlinks=True)
         self.python = str(folder / "bin" / "python")
         self.site = folder / "lib" / ("python%d.%d" % sys.version_info[:2]) / "site-packages"
+        if not packages or "pytest" in packages:
+            self.borrow("pytest")
         if packages:
             self.install(*packages)
-        else:
-            self.borrow("pytest")
 
     def borrow(self, name: str) -> None:
         """Links a package of our own environment, with its dependencies."""
@@ -82,4 +83,4 @@ class Caller:
     def run(self, folder: Path, *words: str, **variables: str) -> subprocess.CompletedProcess[str]:
         """Runs `python -m pytest` with the plugin."""
         argv, env = self.command(*words, **variables)
-        return subprocess.run(argv, cwd=folder, env=env, capture_output=True, text=True, timeout=120, check=False)
+        return forked_pytest.run(argv, folder, env, timeout=120)

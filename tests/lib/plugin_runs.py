@@ -10,6 +10,7 @@ import sys
 import xml.etree.ElementTree as ElementTree
 from typing import Callable, Iterable
 
+import forked_pytest
 from node import ROOT, Node, environment
 
 PYTHON = sys.executable
@@ -33,14 +34,16 @@ def command(*words: str, **variables: str) -> tuple[list[str], dict[str, str]]:
     names = {word.partition("=")[0] for word in words}
     if "--mesh" in names and "--mesh-mode" not in names:
         words += ("--mesh-mode=detect",)
-    env = {**environment(), "PYTHONPATH": os.path.join(ROOT, "python"), "COLUMNS": "100", "CI": "", **variables}
+    # urllib reads all trusted certificates for each request, even without TLS. A test of TLS names its own file.
+    env = {**environment(), "PYTHONPATH": os.path.join(ROOT, "python"), "COLUMNS": "100", "CI": "",
+           "SSL_CERT_FILE": os.devnull, **variables}
     env = {name: value for name, value in env.items() if value or name != "CI"}
     return [PYTHON, "-m", "pytest", "-p", "testmesh.plugin", *words], env
 
 
 def run(folder: pathlib.Path, *words: str, **variables: str) -> subprocess.CompletedProcess[str]:
     argv, env = command(*words, **variables)
-    return subprocess.run(argv, cwd=folder, env=env, capture_output=True, text=True, timeout=120, check=False)
+    return forked_pytest.run(argv, folder, env, timeout=120)
 
 
 def said(done: subprocess.CompletedProcess[str]) -> str:
