@@ -23,6 +23,11 @@ def caller(tmp_path_factory: pytest.TempPathFactory) -> Caller:
     return Caller(tmp_path_factory.mktemp("caller"), "pytest", "pytest-xdist", "coverage")
 
 
+@pytest.fixture(scope="module")
+def bare(tmp_path_factory: pytest.TempPathFactory) -> Caller:
+    return Caller(tmp_path_factory.mktemp("bare"))
+
+
 def evaluation(node: Node, done: subprocess.CompletedProcess[str]) -> Any:
     found = re.search(r"mesh: evaluation (\w+) took", done.stdout)
     assert found, done.stdout + done.stderr
@@ -65,9 +70,9 @@ def test_coverage_run_measures_the_tests(node: Node, caller: Caller, tmp_path: P
 
 
 @pytest.mark.parametrize("mode", ["mirror", "detect"])
-def test_the_log_file_has_the_lines_of_all_processes(node: Node, caller: Caller, tmp_path: Path, mode: str) -> None:
+def test_the_log_file_has_the_lines_of_all_processes(node: Node, bare: Caller, tmp_path: Path, mode: str) -> None:
     write(tmp_path, {**TWO, "test_c.py": "import logging, os\ndef test_it(): logging.warning(os.environ['KEY'])\n"})
-    done = caller.run(tmp_path, f"--mesh={node.address}", f"--mesh-mode={mode}", "--log-file=run.log",
-                      "--log-file-format=%(message)s", "--mesh-env=KEY=made-up-5512")
+    done = bare.run(tmp_path, f"--mesh={node.address}", f"--mesh-mode={mode}", "--log-file=run.log",
+                    "--log-file-format=%(message)s", "--mesh-env=KEY=made-up-5512")
     assert done.returncode == 0 and "wrote" not in done.stdout, done.stdout
     assert sorted((tmp_path / "run.log").read_text().split()) == ["***", "done", "done"]

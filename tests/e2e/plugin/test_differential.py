@@ -42,26 +42,33 @@ MACHINE = ("pass", "pass", "pass", "pytest.skip('everywhere')", "assert not glob
 ORDERED = ("pass", "SEEN.append(1)", "SEEN.append(1)", "assert SEEN", "assert not SEEN")
 
 
-@pytest.fixture(scope="module")
-def numpy_caller(tmp_path_factory: pytest.TempPathFactory) -> Caller:
-    caller = Caller(tmp_path_factory.mktemp("numpy"))
-    caller.install("--compile", "numpy")
-    return caller
+@pytest.fixture(scope="module", params=["ordinary", pytest.param("preloaded", marks=pytest.mark.soak)])
+def is_preloaded(request: pytest.FixtureRequest) -> bool:
+    return bool(request.param == "preloaded")
 
 
 @pytest.fixture(scope="module")
-def xdist_lender(tmp_path_factory: pytest.TempPathFactory) -> Caller:
-    caller = Caller(tmp_path_factory.mktemp("xdist"))
-    caller.install("--no-deps", "pytest-xdist", "execnet")
-    return caller
+def caller(is_preloaded: bool, tmp_path_factory: pytest.TempPathFactory) -> Caller:
+    made = Caller(tmp_path_factory.mktemp("caller"))
+    if is_preloaded:
+        made.install("--compile", "numpy")
+    return made
 
 
-@pytest.fixture(autouse=True, params=["ordinary", pytest.param("preloaded", marks=pytest.mark.soak)])
-def server(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.fixture(scope="module")
+def xdist_caller(is_preloaded: bool, tmp_path_factory: pytest.TempPathFactory) -> Caller:
+    made = Caller(tmp_path_factory.mktemp("xdist"))
+    made.install("--compile", "pytest-xdist", *["numpy"] * is_preloaded)
+    made.run(tmp_path_factory.mktemp("empty"), "-n1")  # pytest compiles its plugins itself, and observe() saves nothing
+    return made
+
+
+@pytest.fixture(autouse=True)
+def server(is_preloaded: bool, caller: Caller, monkeypatch: pytest.MonkeyPatch) -> None:
     """For "preloaded", every local Python has NumPy, and the first file that a suite runs begins by importing it."""
-    if request.param == "ordinary":
+    if not is_preloaded:
         return
-    lender, write_files, make_caller = request.getfixturevalue("numpy_caller"), write, Caller
+    lender, write_files, make_caller = caller, write, Caller
 
     def write_with_numpy(folder: pathlib.Path, files: dict[str, str]) -> pathlib.Path:
         starts = {**preloading.SETTINGS, "witness.py": preloading.IMPORT}
@@ -89,12 +96,12 @@ def passed(reports: list[Report]) -> set[str]:
                                         *(("detect", seed) for seed in SEEDS[5 if FULL or CHOSEN else 25:]),
                                         *(("mirror", seed) for seed in (SEEDS if FULL or CHOSEN else RARE[:2])),
                                         *(() if CHOSEN else ONCE_WRONG)])
-def test_a_suite_is_judged_as_pytest_judges_it(node, tmp_path, mode, seed):
+def test_a_suite_is_judged_as_pytest_judges_it(node, caller, tmp_path, mode, seed):
     suite = Suite(seed)
     folder = write(tmp_path / "suite", suite.files)
     plain, expected = observe(folder, *suite.words)
     meshed, found = observe(folder, *suite.words, f"--mesh={node.address}", "--mesh-dist=no", f"--mesh-mode={mode}",
-                            run=Caller(tmp_path / "venv").run if mode == "mirror" else run)
+                            run=caller.run if mode == "mirror" else run)
     told = f"{suite.words}\n{plain.stdout}{plain.stderr}\n{meshed.stdout}{meshed.stderr}"
     has_totals = re.search(r" in [0-9.]+s", plain.stdout)
     if plain.returncode < 0 or (plain.returncode in (0, 3) and not has_totals):  # a crash, or a bare exit
@@ -146,11 +153,6 @@ def test_a_mirror_has_the_callers_packages_files_and_selection(node, tmp_path, s
     assert readers or has_skips or not re.search(r", [1-9]\d* here", meshed.stdout), told
 
 
-@pytest.fixture(scope="module")
-def xdist_caller(tmp_path_factory: pytest.TempPathFactory) -> Caller:
-    return Caller(tmp_path_factory.mktemp("xdist"), "pytest", "pytest-xdist", "numpy")
-
-
 @pytest.mark.parametrize("seed", MIRRORED_SEEDS)
 def test_parallel_local_tests_end_as_with_pytest(node, xdist_caller, tmp_path, seed):
     """A hook marks whole modules and single tests. The ordered module is handed back, and must stay whole."""
@@ -181,7 +183,7 @@ def pytest_itemcollected(item):
 
 
 @pytest.mark.parametrize("seed", MIRRORED_SEEDS)
-def test_suites_that_need_the_machine_end_as_with_pytest(node, tmp_path, seed):
+def test_suites_that_need_the_machine_end_as_with_pytest(node, caller, tmp_path, seed):
     dice = random.Random(seed)
     with socket.create_server(("127.0.0.1", 0), backlog=128) as server:
         steps = [step.replace("PORT", str(server.getsockname()[1])) for step in MACHINE]
@@ -195,7 +197,7 @@ def test_suites_that_need_the_machine_end_as_with_pytest(node, tmp_path, seed):
             **files, "pytest.ini": "[pytest]\naddopts = -p rules\n", "shop.py": "'>>> 1'\n", "witness.py": WITNESS,
             "rules.py": f"def pytest_load_initial_conftests(args): args.append({added!r})\n"})
         subprocess.run(["git", "init", "-q"], cwd=folder.parent, check=True)
-        with_variable = functools.partial(Caller(tmp_path / "venv").run, COUNTRY="CH",
+        with_variable = functools.partial(caller.run, COUNTRY="CH",
                                           HOME=str(write(tmp_path / "home", {"shop.db": ""})))
         plain, expected = observe(folder, run=with_variable)
         meshed, found = observe(folder, f"--mesh={node.address}", "--mesh-mode=mirror", run=with_variable)
@@ -204,7 +206,7 @@ def test_suites_that_need_the_machine_end_as_with_pytest(node, tmp_path, seed):
 
 
 @pytest.mark.parametrize("seed", MIRRORED_SEEDS)
-def test_imports_and_skips_end_as_with_pytest_and_nothing_runs_twice(node, tmp_path, seed):
+def test_imports_and_skips_end_as_with_pytest_and_nothing_runs_twice(node, caller, tmp_path, seed):
     """A test's side effect is a line in a file that only the caller has."""
     dice, home = random.Random(seed), write(tmp_path / "home", {"runs": "", "shop.db": ""})
     steps = ("pass", "pytest.skip()", "has('shop.db') or pytest.skip()", "has('.shoprc') or pytest.skip()",
@@ -218,7 +220,7 @@ def has(name): return os.path.exists(os.path.expanduser('~/' + name))
 def note(name): IS_LOCAL and os.system(f'echo {{name}} >>{home}/runs')
 SEEN, IS_LOCAL, HAS_DB = [], os.path.exists('{home}'), {dice.choice(("has('shop.db')", "True"))}
 """})
-    at_home = functools.partial(Caller(tmp_path / "venv").run, HOME=str(home))
+    at_home = functools.partial(caller.run, HOME=str(home))
     meshed, found = observe(folder, f"--mesh={node.address}", run=at_home)
     runs = (home / "runs").read_text().split()
     plain, expected = observe(folder, run=at_home)
@@ -255,18 +257,15 @@ def make_grouped_module(dice: random.Random, moves: tuple[str, ...]) -> str:
 
 
 @pytest.mark.parametrize("seed", MIRRORED_SEEDS)
-def test_groups_across_modules_end_as_with_pytest(node: Node, xdist_lender: Caller, tmp_path: pathlib.Path, seed: int,
-                                                  monkeypatch: pytest.MonkeyPatch) -> None:
+def test_groups_across_modules_end_as_with_pytest(node: Node, xdist_caller: Caller, tmp_path: pathlib.Path,
+                                                  seed: int) -> None:
     dice = random.Random(seed)
     moves = dice.choice((("",), ("",), ("pytest.mark.mesh_local", "os.environ['COUNTRY']")))
     files = {f"test_m{number}.py": make_grouped_module(dice, moves) for number in range(dice.randint(3, 6))}
     link = "import pytest\n@pytest.mark.xdist_group('g2')\n@pytest.mark.xdist_group('g3')\ndef test_it(): pass\n"
     folder = write(tmp_path / "suite", {**files, "test_link.py": link, "witness.py": WITNESS,
                                         "state.py": "LISTS = [[], [], []]\n"})
-    caller = Caller(tmp_path / "venv")
-    monkeypatch.syspath_prepend(xdist_lender.site)
-    caller.borrow("pytest-xdist")
-    with_variable = functools.partial(caller.run, COUNTRY="CH")
+    with_variable = functools.partial(xdist_caller.run, COUNTRY="CH")
     words = dice.choice(("", "-n2", "-n2", "-n2 --mesh-local-parallel", "--mesh-independent", "--mesh-dist=load",
                          "-n2 --mesh-dist=loadfile --mesh-local-parallel")).split()
     plain, expected = observe(folder, run=with_variable)

@@ -46,7 +46,7 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
 
 @pytest.fixture(scope="module")
 def caller(tmp_path_factory: pytest.TempPathFactory) -> Caller:
-    return Caller(tmp_path_factory.mktemp("caller"), "pytest", "pytest-xdist", "pytest-cov")
+    return Caller(tmp_path_factory.mktemp("caller"), "pytest", "pytest-xdist")
 
 
 @pytest.mark.soak
@@ -58,8 +58,9 @@ def test_linked_modules_have_a_process_of_their_own(node: Node, caller: Caller, 
 
 
 @pytest.mark.soak
-def test_a_groups_process_does_not_judge_the_coverage(node: Node, caller: Caller, tmp_path: Path) -> None:
-    done = caller.run(write(tmp_path, SUITE), f"--mesh={node.address}", "--cov=.", "--cov-fail-under=100")
+def test_a_groups_process_does_not_judge_the_coverage(node: Node, tmp_path: Path) -> None:
+    caller = Caller(tmp_path / "venv", "pytest", "pytest-xdist", "pytest-cov")
+    done = caller.run(write(tmp_path / "shop", SUITE), f"--mesh={node.address}", "--cov=.", "--cov-fail-under=100")
     assert done.returncode == 0 and "= 4 passed in" in done.stdout, done.stdout
 
 

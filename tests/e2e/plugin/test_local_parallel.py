@@ -21,8 +21,9 @@ pytestmark = pytest.mark.ci
 OPTION = "--mesh-local-parallel"
 # The oldest pytest that this Python can run. The old xdist needs py, which pytest has not required since 7.2.
 OLDEST_PYTEST = ("pytest==7.0.1",) if sys.version_info < (3, 12) else ("pytest==7.3.2", "py")
-VERSIONS = {"oldest": (*OLDEST_PYTEST, "pytest-xdist==2.5.0", "pytest-cov==4.1.0", "pytest-randomly==3.15.0"),
-            "newest": ("pytest", "pytest-xdist==3.9.0", "pytest-cov==7.1.0", "pytest-randomly==5.1.0")}
+VERSIONS = {"oldest": (*OLDEST_PYTEST, "pytest-xdist==2.5.0", "pytest-randomly==3.15.0"),
+            "newest": ("pytest", "pytest-xdist==3.9.0", "pytest-randomly==5.1.0")}
+COVERAGE = {"oldest": "pytest-cov==4.1.0", "newest": "pytest-cov==7.1.0"}
 # Each local test appends a line to a file outside of the project.
 TOOLS = """import os, time, pytest
 LOG = {log!r}
@@ -44,8 +45,13 @@ ENDLESS = {"test_endless.py": "import time\ndef test_endless(): time.sleep(100)\
 
 
 @pytest.fixture(scope="module", params=VERSIONS)
-def caller(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Caller:
-    return Caller(tmp_path_factory.mktemp("caller"), *VERSIONS[request.param])
+def age(request: pytest.FixtureRequest) -> str:
+    return str(request.param)
+
+
+@pytest.fixture(scope="module")
+def caller(age: str, tmp_path_factory: pytest.TempPathFactory) -> Caller:
+    return Caller(tmp_path_factory.mktemp("caller"), *VERSIONS[age])
 
 
 class Project:
@@ -246,8 +252,9 @@ COVERED = {"shop.py": "".join(f"def {name}():\n    return 1\n" for name in ("mes
 
 
 @pytest.mark.soak
-def test_coverage_has_one_total(make: Make, caller: Caller) -> None:
-    project = make(COVERED)
+def test_coverage_has_one_total(age: str, node: Node, tmp_path: Path) -> None:
+    caller = Caller(tmp_path / "venv", *VERSIONS[age], COVERAGE[age])
+    project = Project(caller, node, tmp_path, COVERED)
     row = r"shop.py +8 +1 +88% +8\n"
     text = project.run("-n2", "--cov=shop", "--cov-report=term-missing")
     assert re.search(row, text), text

@@ -58,9 +58,9 @@ def test_value(value):
 PACKAGE = "from ._version import VERSION\ntry:\n    from .Local_Settings import KEY\nexcept ImportError:\n    KEY = 0\n"
 
 
-@pytest.fixture
-def caller(tmp_path: Path) -> Caller:
-    return Caller(tmp_path / "venv")
+@pytest.fixture(scope="module")
+def caller(tmp_path_factory: pytest.TempPathFactory) -> Caller:
+    return Caller(tmp_path_factory.mktemp("caller"))
 
 
 def check_out(folder: Path, files: dict[str, str]) -> Path:
@@ -144,7 +144,8 @@ def holders(node: Node, text: str) -> list[Path]:
     return found
 
 
-def test_planted_secrets_reach_no_request_and_no_node(node, caller, tmp_path):
+def test_planted_secrets_reach_no_request_and_no_node(node, tmp_path):
+    caller = Caller(tmp_path / "venv")
     project = check_out(tmp_path / "project", {**with_secrets("app"), "test_uses.py": USES_SECRETS,
                                                "test_ids.py": SECRET_IN_ID,
                                                "requirements.txt": "-e ../declared\n"})

@@ -145,13 +145,19 @@ def test_each_importer_of_a_helper_gets_its_sign(suite: Suite) -> None:
         assert ": test_a.py, test_b.py\n" in suite.run("1 failed, 2 passed")
 
 
-@pytest.mark.parametrize("end", ["os.abort()", pytest.param("time.sleep(999)", marks=pytest.mark.soak)])
-def test_a_neighbour_that_ends_the_process(caller: Caller, tmp_path: Path, end: str) -> None:
-    with Node(tmp_path / "node", "--module-timeout", "20s", is_warm=True) as node:
-        suite = Suite(caller, node, tmp_path)
-        suite.write(test_a=f"os.path.exists('{suite.home}') or {end}\n", test_b=GOOD, test_c=GOOD)
-        text = suite.run("2 passed")
+def check_bad_neighbour(suite: Suite, end: str) -> None:
+    text = suite.write(test_a=f"os.path.exists('{suite.home}') or {end}\n", test_b=GOOD, test_c=GOOD).run("2 passed")
     assert ", 0 here" in text and "did not import all" in text, text
+
+
+def test_a_neighbour_that_ends_the_process(suite: Suite) -> None:
+    check_bad_neighbour(suite, "os.abort()")
+
+
+@pytest.mark.soak
+def test_a_neighbour_that_hangs(caller: Caller, tmp_path: Path) -> None:
+    with Node(tmp_path / "node", "--module-timeout", "20s", is_warm=True) as node:
+        check_bad_neighbour(Suite(caller, node, tmp_path), "time.sleep(999)")
 
 
 def test_a_test_that_ends_its_process_has_the_last_output(suite: Suite) -> None:

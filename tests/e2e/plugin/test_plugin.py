@@ -91,6 +91,11 @@ WARNING = {
 BROKEN = {"test_broken.py": "import not_there\n", "test_fine.py": "def test_fine():\n    pass\n"}
 
 
+@pytest.fixture(scope="module")
+def caller(tmp_path_factory: pytest.TempPathFactory) -> Caller:
+    return Caller(tmp_path_factory.mktemp("caller"))
+
+
 @pytest.mark.parametrize("words, code", [
     (["-rA"], 1),
     (["-v", "-k", "values or old"], 1),
@@ -123,9 +128,9 @@ def test_files_that_are_collected_otherwise(node, tmp_path, files, words, code):
 @pytest.mark.parametrize("files, words", [
     (MIXED, ["-rA", "-k", "not skips_itself"]), (DOCUMENTED, ["-v"]), (WARNING, []),
     (BROKEN, ["--continue-on-collection-errors"])])
-def test_a_mirrored_run_looks_the_same(node, tmp_path, files, words):
+def test_a_mirrored_run_looks_the_same(node, caller, tmp_path, files, words):
     """A test that skips itself is reported last, from its run here."""
-    compare(node, write(tmp_path / "project", files), words, 1, Caller(tmp_path / "venv").run)
+    compare(node, write(tmp_path / "project", files), words, 1, caller.run)
 
 
 @pytest.mark.parametrize("words", [["-v"], ["-v", "code/test_code.py::test_one"]], ids=["all", "one"])

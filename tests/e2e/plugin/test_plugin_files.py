@@ -92,9 +92,10 @@ def mock_node(respond: Callable[[bytes], tuple[int, Any]]) -> Iterator[Tap]:
 @pytest.mark.parametrize(("name", "has_git"), [
     pytest.param(name, has_git, marks=pytest.mark.soak if has_git == number % 2 else ())
     for number, name in enumerate(CAUSES) for has_git in (True, False)])
-def test_no_fallback_sends_a_planted_secret(tmp_path, name, has_git):
-    cause, caller = CAUSES[name], Caller(tmp_path / "venv")
+def test_no_fallback_sends_a_planted_secret(caller, tmp_path, name, has_git):
+    cause = CAUSES[name]
     if name == "package":
+        caller = Caller(tmp_path / "venv")
         caller.add_editable("speedup", tmp_path / "speedup", {"speedup.py": "", "_speedup_editable_loader.py": ""})
     project = write(tmp_path / "project", {**FINE, "requirements.txt": "-e ../lib\n", **cause.files})
     for folder in (project, write(tmp_path / "lib", {"shelf.py": ""})):

@@ -23,7 +23,7 @@ FORGETS = "import unittest\ndef test(): unittest.mock\n"
 
 @pytest.fixture(scope="module")
 def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
-    with Node(tmp_path_factory.mktemp("node"), "--python", os.path.realpath(sys.executable)) as started:
+    with Node(tmp_path_factory.mktemp("node"), "--python", os.path.realpath(sys.executable), is_warm=True) as started:
         yield started
 
 
