@@ -146,15 +146,30 @@ def list_cases() -> list[tuple[str, str, str]]:
             (source != "R" or key in OPTIONS)]
 
 
+def list_uploads() -> list[Any]:
+    """The settings of one source and mode share an upload, unless they are refused. --full also sends each alone."""
+    together: dict[tuple[str, str], list[str]] = {}
+    uploads = []
+    for key, source, mode in list_cases():
+        is_refused = (key, source, mode) in REFUSED
+        uploads.append(pytest.param([key], source, mode, id=f"{key}-{source}-{mode}",
+                                    marks=() if is_refused else pytest.mark.soak))
+        if not is_refused:
+            together.setdefault((source, mode), []).append(key)
+    return uploads + [pytest.param(keys, source, mode, id=f"all-{source}-{mode}")
+                      for (source, mode), keys in together.items()]
+
+
 def test_the_cases_cover_the_table() -> None:
     assert len(ROWS) == TABLE.read_text().count("\nSETTING(") and set(VALUES) == set(ROWS)
     assert set(REFUSED) < set(list_cases())
 
 
-@pytest.mark.parametrize("key, source, mode", list_cases())
-def test_a_setting_without_an_effect_is_named(node: Node, key: str, source: str, mode: str) -> None:
-    ini = {"testmesh.ini": f"{key}\n{VALUES[key]}\n" if key.startswith("[") else f"{key} = {VALUES[key]}\n"}
-    options = {"mirror": mode == "mirror", **({key: OPTIONS[key]} if source == "R" else {})}
+@pytest.mark.parametrize("keys, source, mode", list_uploads())
+def test_a_setting_without_an_effect_is_named(node: Node, keys: list[str], source: str, mode: str) -> None:
+    ini = {"testmesh.ini": "".join(f"{key}\n{VALUES[key]}\n" if key.startswith("[") else f"{key} = {VALUES[key]}\n"
+                                   for key in keys)}
+    options = {"mirror": mode == "mirror", **{key: OPTIONS[key] for key in keys if source == "R"}}
     fields = {"file": {"shop.py": "NAME = 'SPOILED'\n", **PROBES, **(ini if source == "P" else {})}}
     if mode == "mirror":
         wheels = [{"name": name, "version": importlib.metadata.version(name)}
@@ -166,11 +181,12 @@ def test_a_setting_without_an_effect_is_named(node: Node, key: str, source: str,
                            **(ini if source == "I" else {})}
     document = send(node, options, **fields)
     if document["status"] == 422:
-        assert (key, source, mode) in REFUSED and REFUSED[key, source, mode] in document["detail"]
+        assert len(keys) == 1 and REFUSED[keys[0], source, mode] in document["detail"], document
         return
     [(name, project)] = document["projects"].items()
     notes = project.get("notes", []) + [remark["why"] for remark in document.get("remarks", ())]
-    assert len([note for note in notes if key in note and re.search("no effect|apply only", note)]) == 1, notes
+    named = [set(re.findall(r"\[?\w+]?", note)) for note in notes if re.search("no effect|apply only", note)]
+    assert {key: sum(key in words for words in named) for key in keys} == dict.fromkeys(keys, 1), notes
     assert (project["passed"], project["nota"]) == (2, 20), project
     [stored] = node.wait_until(lambda: list(pathlib.Path(node.data).glob(f"evals/*/{document['id']}.*.json")), name)
     assert '"undivided"' not in stored.read_text()
