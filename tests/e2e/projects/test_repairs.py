@@ -1,4 +1,7 @@
-"""A project whose set-up had to be repaired keeps its nota, but has not passed."""
+"""A project whose set-up had to be repaired keeps its nota, but has not passed.
+
+tests/it/env/test_conflicting_requirements.py has more cases of which lists count as declared.
+"""
 from __future__ import annotations
 
 import json
@@ -39,7 +42,6 @@ def node(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
     with Index() as index:
         for version in "1.0", "2.0":
             index.add_wheel("tm_base", version)
-        index.add_wheel("tm_needs_old", requires=["tm_base<2"])
         index.add("tm_unbuildable", "raise OSError('no header')")
         index.add("tm_was_a_wheel", "raise OSError('no header')")
         index.add_wheel("tm_was_a_wheel", "0.9")
@@ -47,7 +49,7 @@ def node(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
             if path.endswith((".whl", ".tar.gz")):
                 (links / path.rpartition("/")[2]).write_bytes(data)
     options = ["--uv", "/nonexistent/uv"] * (request.param == "pip")
-    with Node(tmp_path_factory.mktemp("node"), *options, env={"PIP_FIND_LINKS": str(links)}) as made:
+    with Node(tmp_path_factory.mktemp("node"), *options, env={"PIP_FIND_LINKS": str(links)}, is_warm=True) as made:
         yield made
 
 
@@ -61,13 +63,8 @@ def run(node: Node, folder: pathlib.Path, files: Files, *words: str) -> tuple[in
 
 @pytest.mark.parametrize("files, verdict, words", [
     ({"requirements.txt": "tm_base==99\n"}, "failed", "tm-base==99 is taken in another version"),
-    ({"requirements.txt": "tm_base==2.0\ntm_needs_old\n"}, "failed", "tm-base==2.0"),
-    ({"requirements.txt": "-c pins.txt\ntm_needs_old\n", "pins.txt": "tm_base==2.0\n",
-      "requirements-dev.txt": "pytest\n"}, "failed", "tm-base==2.0"),
     ({"pyproject.toml": PROJECT + "dependencies = ['tm_base']\n",
       "poetry.lock": "[[package]]\nname = 'tm_base'\nversion = '99'\n"}, "failed", "tm-base==99"),
-    ({"requirements.txt": "tm_base==1.0\n", "requirements-dev.txt": "-r requirements.txt\ntm_base==2.0\n"}, "failed",
-     "tm-base"),
     ({"requirements.txt": "no requirement\n"}, "failed", "requirements.txt line 1"),
     ({"requirements.txt": "tm_base 1.0\n"}, "failed", "pip would refuse"),
     ({"testmesh.ini": "constraints = absent.txt\n"}, "failed", "absent.txt"),
@@ -78,8 +75,7 @@ def run(node: Node, folder: pathlib.Path, files: Files, *words: str) -> tuple[in
     (job_with("mysql:8"), "incomplete", "services = none"),
     ({"requirements.txt": "tm_unbuildable\n"} | SKIPS, "incomplete", "tm-unbuildable is left out"),
     (FROM_GIT | SKIPS, "incomplete", "requirements.txt line 1"),
-], ids=["pin", "conflict", "constraint", "lock", "included", "syntax", "form", "file", "build", "extension", "python",
-        "wheel", "database", "unbuilt", "git"])
+], ids=["pin", "lock", "syntax", "form", "file", "build", "extension", "python", "wheel", "database", "unbuilt", "git"])
 def test_a_repair_is_never_green(node: Node, tmp_path: pathlib.Path, files: Files, verdict: str, words: str) -> None:
     code, project = run(node, tmp_path, files)
     assert (code, project["verdict"], project["nota"]) == (7, verdict, 20), project
@@ -91,20 +87,17 @@ def test_a_repair_is_never_green(node: Node, tmp_path: pathlib.Path, files: File
 
 @pytest.mark.parametrize("files, words", [
     ({"requirements.txt": "tm_base==1.0\n", "requirements-dev.txt": "tm_base==2.0\n"}, []),
-    ({"requirements.txt": "tm_base==1.0\n", "environment.yml": "dependencies: [tm_needs_old=99]\n"}, []),
-    ({"requirements.txt": "tm_base==99\n"}, ["--with", "tm_base==1.0"]),
     ({"requirements.txt": "pytest==5.4.3\n"}, []),
     ({"requirements.txt": "tm_was_a_wheel\n"} | SKIPS, []),
     ({"requirements.txt": "tm_unbuildable\n"}, []),
     (FROM_GIT, []),
     (BROKEN_BUILD | SKIPS, []),
     (BROKEN_BUILD | may_import("_version"), []),
-    ({"firmware/requirements.txt": "tm_base==99\n"}, []),
     ({"pyproject.toml": PROJECT + "requires-python = '>=3.99'\n"}, ["--python", f"3.{sys.version_info[1]}"]),
     (job_with("mysql:8") | {"testmesh.ini": "[testmesh]\nservices = none\n"}, []),
     (job_with("rabbitmq:3"), []),
-], ids=["two-lists", "conda", "with", "raised-pytest", "older-wheel", "unbuilt", "git", "build", "version",
-        "below", "python", "services", "broker"])
+], ids=["two-lists", "raised-pytest", "older-wheel", "unbuilt", "git", "build", "version", "python", "services",
+        "broker"])
 def test_other_differences_stay_green(node: Node, tmp_path: pathlib.Path, files: Files, words: list[str]) -> None:
     code, project = run(node, tmp_path, files, *words)
     assert (code, project["verdict"], project.get("repair")) == (0, "passed", None), project
@@ -142,11 +135,11 @@ def test_modules_that_skip_themselves_are_no_tests(node: Node, tmp_path: pathlib
     assert (found, project["verdict"]) == (code, verdict)
 
 
-@pytest.mark.parametrize("files, verdict", [({}, "passed"), (SKIPS, "incomplete")])
-def test_a_missing_submodule_counts_if_a_test_is_skipped(tmp_path: pathlib.Path, files: Files, verdict: str) -> None:
+def test_a_missing_submodule_counts_if_a_test_is_skipped(tmp_path: pathlib.Path) -> None:
     with GitServer(tmp_path / "git") as server, \
             Node(tmp_path, *server.node_options(), env=server.node_env(), is_warm=True) as node:
-        path = server.bare("o/shop")
-        entries = [("100644", name, server.blob(path, text)) for name, text in (PASSES | files).items()]
-        server.commit_tree("o/shop", server.raw_tree("o/shop", [*entries, ("160000", "vendor", "1" * 40)]), "main")
-        assert json.loads(in_a_pipe(node, "run", server.url("o/shop"), "--json").stdout)["verdict"] == verdict
+        for shop, files, verdict in ("o/shop", PASSES, "passed"), ("o/skips", PASSES | SKIPS, "incomplete"):
+            path = server.bare(shop)
+            entries = [("100644", name, server.blob(path, text)) for name, text in files.items()]
+            server.commit_tree(shop, server.raw_tree(shop, [*entries, ("160000", "vendor", "1" * 40)]), "main")
+            assert json.loads(in_a_pipe(node, "run", server.url(shop), "--json").stdout)["verdict"] == verdict

@@ -8,6 +8,8 @@ import sys
 from typing import Callable, Dict, List, Set
 
 import pytest
+from describing import describe
+from plugin_runs import write
 
 SIFT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../runner/env", "sift.py")
 
@@ -32,11 +34,11 @@ CURE = "; another Python may have a wheel (--python)"
 @pytest.fixture
 def sift(tmp_path: pathlib.Path) -> Run:
     def run(requirements: str, forbidden: List[List[str]], words: str = "named", constraints: str = "",
-            failed: str = "", index_errors: str = "", fixed: str = "") -> Dict[str, object]:
+            failed: str = "", index_errors: str = "", fixed: str = "", declared: str = "") -> Dict[str, object]:
         for folder in ("in", "temp"):
             (tmp_path / folder).mkdir(exist_ok=True)
         for name, text in (("requirements", requirements), ("constraints", constraints), ("failed", failed),
-                           ("index-errors", index_errors), ("fixed", fixed)):
+                           ("index-errors", index_errors), ("fixed", fixed), ("declared", declared)):
             (tmp_path / "in" / (name + ".txt")).write_text(text)
         temp = str(tmp_path / "temp")
         done = subprocess.run([sys.executable, "-I", "-S", SIFT, str(tmp_path / "in"), temp, sys.executable, "-c",
@@ -243,3 +245,30 @@ def test_a_constraint_that_pip_names_only_among_the_causes_is_blamed() -> None:
              "The conflict is caused by:\n    app 2 depends on six>=1.5\n"
              "    The user requested (constraint) six==1.0\n")
     assert sift["find_blamed"](error, lines) == lines[:2]
+
+
+FAILED = 3  # REPAIR_FAILED of proto/base/repair.h
+# tm-base has the versions 1.0 and 2.0. tm-needs-old has only 1.0, which needs tm-base<2.
+UNSOLVABLE = [["tm-base==99"], ["tm-needs-old==99.*"], ["tm-base==1.0", "tm-base==2.0"],
+              ["tm-base==2.0", "tm-needs-old"]]
+
+
+@pytest.mark.parametrize("files, flags, repair, words", [
+    ({"requirements.txt": "tm_base==2.0\ntm_needs_old\n"}, [], FAILED, "tm-base==2.0"),
+    ({"requirements.txt": "-c pins.txt\ntm_needs_old\n", "pins.txt": "tm_base==2.0\n",
+      "requirements-dev.txt": "pytest\n"}, [], FAILED, "tm-base==2.0"),
+    ({"requirements.txt": "tm_base==1.0\n", "requirements-dev.txt": "-r requirements.txt\ntm_base==2.0\n"}, [], FAILED,
+     "tm-base"),
+    ({"requirements.txt": "tm_base==1.0\n", "environment.yml": "dependencies: [tm_needs_old=99]\n"}, [], 0, ""),
+    ({"environment.yml": "dependencies: [tm_needs_old=99]\n"}, [], 0, ""),
+    ({"requirements.txt": "tm_base==99\n"}, ["--with=tm_base==1.0"], 0, ""),
+    ({"firmware/requirements.txt": "tm_base==99\n"}, [], 0, ""),
+], ids=["conflict", "constraint", "included", "conda", "only-conda", "with", "below"])
+def test_a_change_is_a_repair_if_a_declared_list_is_refused_by_itself(
+        sift: Run, tmp_path: pathlib.Path, files: Dict[str, str], flags: List[str], repair: int, words: str) -> None:
+    project = write(tmp_path / "shop", {"test_a.py": "def test_a(): pass\n", **files})
+    described = describe(str(project), ["3.12", "--as-author", *flags])
+    listed = described["full"] or described["requirements"]
+    found = sift(listed["text"], UNSOLVABLE, constraints=listed["constraints"], declared=listed.get("declared", ""))
+    assert found["left_out"] and "repair" not in described and not listed["rows"]
+    assert found["repair"] == repair and words in str(found["repair_note"]), found
