@@ -214,36 +214,42 @@ def test_an_instructors_tests_have_neither_caveats_nor_stacks(front: Node, tmp_p
     assert "thread" not in json.dumps(find_test(front, json.loads(printed)["id"]))
 
 
-def test_a_pass_in_a_repeat_is_in_all_reports(tmp_path: pathlib.Path) -> None:
-    gate, disturbed = Gate(), Disturbed()
-    with distant_runner(tmp_path, repeats=True) as (front, runner):
-        id = submit(front, "busy", {"test_b.py": disturbed.module + gate.module})
-        watcher = Watcher(front, id)
-        try:
-            disturbed.pause(runner)
-            watcher.wait_for("failing      test_b.py::test_b")
-        finally:
-            gate.open(runner)
-        assert watcher.finish() == 0
-        assert "not failed   test_b.py::test_b passed" in watcher.printed
-        assert "tests ran again because" in watcher.printed
-        assert [each["code"] for each in runner.wait_done(id)["caveats"]] == ["passed-in-repeat"]
-        assert front.get(f"/evaluation/{id}/junit.xml").body.decode().count(IN_JUNIT) == 1
-        (bars,) = front.get_json(f"/evaluation/{id}/timeline")["nodes"].values()
-        assert sum(bar.get("repeat_ms", 0) for bar in bars) >= 2000
-        listed = in_a_pipe(front, "tests", "--flaky").stdout
-        assert "test_b.py had a failure on a busy machine" in listed and "flaky" not in listed
-        assert in_a_pipe(front, "tests", "--flaky", "--json").stdout == ""
-        runner.stop()
-        assert runner.start().get_json("/evaluation")["items"][0]["caveat_count"] == 1
+@pytest.fixture(scope="module")
+def repeating(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Node, Node]]:
+    with distant_runner(tmp_path_factory.mktemp("repeating"), repeats=True) as made:
+        yield made
 
 
-def test_the_plugin_takes_back_a_failure_that_passed_in_a_repeat(tmp_path: pathlib.Path) -> None:
-    disturbed = Disturbed()
+def test_the_plugin_takes_back_a_failure_that_passed_in_a_repeat(repeating: tuple[Node, Node],
+                                                                 tmp_path: pathlib.Path) -> None:
+    (front, runner), disturbed = repeating, Disturbed()
     folder = write(tmp_path / "busy", {"test_b.py": disturbed.module + "def test_wait(): time.sleep(2)\n"})
-    with distant_runner(tmp_path, repeats=True) as (front, runner), ThreadPoolExecutor() as pool:
+    with ThreadPoolExecutor() as pool:
         running = pool.submit(run, folder, f"--mesh={front.address}", "--mesh-lenient", "--junitxml=report.xml")
         disturbed.pause(runner)
         done = running.result()
     assert done.returncode == 0 and (folder / "report.xml").read_text().count(IN_JUNIT) == 1
     assert "the failure of test_b.py::test_b above does not count: its module ran again" in done.stdout
+
+
+def test_a_pass_in_a_repeat_is_in_all_reports(repeating: tuple[Node, Node]) -> None:
+    (front, runner), gate, disturbed = repeating, Gate(), Disturbed()
+    id = submit(front, "busy", {"test_b.py": disturbed.module + gate.module})
+    watcher = Watcher(front, id)
+    try:
+        disturbed.pause(runner)
+        watcher.wait_for("failing      test_b.py::test_b")
+    finally:
+        gate.open(runner)
+    assert watcher.finish() == 0
+    assert "not failed   test_b.py::test_b passed" in watcher.printed
+    assert "tests ran again because" in watcher.printed
+    assert [each["code"] for each in runner.wait_done(id)["caveats"]] == ["passed-in-repeat"]
+    assert front.get(f"/evaluation/{id}/junit.xml").body.decode().count(IN_JUNIT) == 1
+    (bars,) = front.get_json(f"/evaluation/{id}/timeline")["nodes"].values()
+    assert sum(bar.get("repeat_ms", 0) for bar in bars) >= 2000
+    listed = in_a_pipe(front, "tests", "--flaky").stdout
+    assert "test_b.py had a failure on a busy machine" in listed and "flaky" not in listed
+    assert in_a_pipe(front, "tests", "--flaky", "--json").stdout == ""
+    runner.stop()
+    assert runner.start().get_json("/evaluation")["items"][0]["caveat_count"] == 1

@@ -6,7 +6,7 @@ import os
 import pathlib
 import signal
 import time
-from typing import Any
+from typing import Any, Iterator
 
 import pytest
 import zips
@@ -16,6 +16,12 @@ from node import Node
 pytestmark = pytest.mark.ci
 
 MODULES = 12
+
+
+@pytest.fixture(scope="module")
+def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+    with Node(tmp_path_factory.mktemp("node"), "--slots", "2", is_warm=True) as running:
+        yield running
 
 
 def rows_of(document: dict[str, Any]) -> dict[str, dict[str, Any]]:
@@ -39,13 +45,12 @@ def test_a_node_that_is_killed_in_mid_session_repeats_only_what_had_no_record(tm
     assert {(row["outcome"], row["passed"]) for row in after.values()} == {("passed", 1)}
 
 
-def test_what_a_module_leaves_behind_serves_the_next(tmp_path: pathlib.Path) -> None:
+def test_what_a_module_leaves_behind_serves_the_next(node: Node) -> None:
     files = zips.project("shop", test_1="def test(): open('made.txt', 'w').close()",
                          test_2="def test(): open('made.txt').close()",
                          test_3="def test(): raise SystemExit(3)",
                          test_4="import nothing_like_that")
-    with Node(tmp_path, is_warm=True) as node:
-        rows = node.wait_done(node.submit(zips.of_files(files)))["module_results"]["shop"]
+    rows = node.wait_done(node.submit(zips.of_files(files)))["module_results"]["shop"]
     assert [rows[name]["outcome"] for name in sorted(rows)] == ["passed", "passed", "failed", "error"]
 
 
@@ -62,17 +67,16 @@ def wait_for_pid(words: list[str], timeout: float = 60) -> int:
     raise AssertionError(f"nobody runs {words}")
 
 
-def test_a_free_slot_takes_over_what_a_session_has_not_begun(tmp_path: pathlib.Path) -> None:
+def test_a_free_slot_takes_over_what_a_session_has_not_begun(node: Node) -> None:
     """The first module ends when the others have: in one session they would wait for it."""
     words = ["sleep", f"{3600 + os.getpid()}.5"]
     files = zips.project("steady", test_1=f"import subprocess\ndef test(): subprocess.run({words})",
                          test_2="def test(): pass", test_3="def test(): pass")
-    with Node(tmp_path, "--slots", "2", is_warm=True) as node:
-        id = node.submit(zips.of_files(files))
-        sleeper = wait_for_pid(words)
-        node.wait_until(lambda: len(rows_of(node.evaluation(id))) == 2, "the other modules")
-        os.kill(sleeper, signal.SIGKILL)
-        rows = node.wait_done(id)["module_results"]["steady"]
+    id = node.submit(zips.of_files(files))
+    sleeper = wait_for_pid(words)
+    node.wait_until(lambda: len(rows_of(node.evaluation(id))) == 2, "the other modules")
+    os.kill(sleeper, signal.SIGKILL)
+    rows = node.wait_done(id)["module_results"]["steady"]
     assert {row["outcome"] for row in rows.values()} == {"passed"}
 
 
