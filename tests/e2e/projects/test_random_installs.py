@@ -11,11 +11,12 @@ from pathlib import Path
 from typing import Iterator
 
 import pytest
+import warm
 from checker.cluster import FAKETIME
 from installs.runner import play, take_uids
 from installs.scenario import Scenario
 from mutants import INSTALLS, seeds_of
-from node import FULL, SANITIZED
+from node import FULL, PROGRAM, SANITIZED, build_environment
 
 pytestmark = [
     pytest.mark.ci,
@@ -36,9 +37,12 @@ def plays(request: pytest.FixtureRequest, tool_wheels: dict[str, bytes],
     """Starts the selected seeds side by side, because each of them mostly waits."""
     folder, tools = tmp_path_factory.mktemp("installs"), tool_wheels
     seeds = [item.callspec.params["seed"] for item in request.session.items if item.module is request.module]
+    warm.plant(str(folder / "warm"), PROGRAM, build_environment)
     context = multiprocessing.get_context("spawn")
     with ProcessPoolExecutor(JOBS, context, take_uids, (context.Value("i"),)) as pool:
-        started = {seed: (folder / str(seed), pool.submit(play, seed, folder / str(seed), tools)) for seed in seeds}
+        started = {seed: (folder / str(seed),
+                          pool.submit(play, seed, folder / str(seed), tools, folder / "warm/envs/pyc"))
+                   for seed in seeds}
         yield started
         for _, future in started.values():
             future.cancel()

@@ -150,16 +150,16 @@ class Play:
                 for result in read_results(node, receipt["evaluation"]).values()}
 
 
-def play(seed: int, folder: Path, tools: dict[str, bytes]) -> list[str]:
-    """Returns the faults. If there are none, it removes `folder`."""
+def play(seed: int, folder: Path, tools: dict[str, bytes], byte_code: Path) -> list[str]:
+    """Returns the faults. If there are none, it removes `folder`. The nodes begin with `byte_code`, the folder envs/pyc
+    of another node, which saves each of them from compiling pytest."""
     scenario, faults = Scenario(seed), []
-    byte_code = folder.parent / str(first_uid) / "pyc"  # of this process's first seed; it saves a second on each node
     folder.mkdir()
     judge, game = Judge(scenario), Play(scenario, folder, tools)
     with contextlib.ExitStack() as stack, open(folder / "results.txt", "w") as log:
         for each in (*game.indexes, game.mesh):
             stack.enter_context(each)
-        for node in game.mesh.nodes if byte_code.exists() else ():
+        for node in game.mesh.nodes:
             Path(node.data, "envs").mkdir(0o700, parents=True)
             warm.copy(str(byte_code), f"{node.data}/envs")
         game.mesh.start()
@@ -171,8 +171,6 @@ def play(seed: int, folder: Path, tools: dict[str, bytes]) -> list[str]:
                 results = game.run(step)
                 print(results, file=log, flush=True)
                 faults += judge.check(step, results)
-    if not byte_code.exists() and Path(game.mesh[0].data, "envs", "pyc").exists():
-        shutil.copytree(Path(game.mesh[0].data, "envs", "pyc"), byte_code)
     if not faults:
         shutil.rmtree(folder)
     return faults
