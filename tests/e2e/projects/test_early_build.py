@@ -19,7 +19,7 @@ def test_the_backend_is_ready_before_the_packages(tmp_path: Path) -> None:
                    for marker in Path(node.data).glob("envs/*/.testmesh.json"))
 
     files = {"shop/pyproject.toml": SETTINGS, "shop/src/shop/__init__.py": "", "shop/test_a.py": zips.passing(1)}
-    with Index() as index, Node(tmp_path, env={"PIP_EXTRA_INDEX_URL": index.url}) as node:
+    with Index() as index, Node(tmp_path, env={"PIP_EXTRA_INDEX_URL": index.url}, is_warm=True) as node:
         index.add("slowlib", "import time; time.sleep(600)")
         id = node.submit(zips.of_files(files))
         node.wait_until(has_backend, "the backend's environment", HANG_S)

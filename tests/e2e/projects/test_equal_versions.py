@@ -59,8 +59,14 @@ def versions(node: Node, id: str) -> list[int]:
 
 
 def forget_environments(node: Node) -> None:
+    """Keeps only the shared byte code, which has no bearing on versions."""
+    envs = Path(node.data, "envs")
     node.stop()
-    shutil.rmtree(Path(node.data, "envs"))
+    old = envs.rename(envs.with_name("old-envs"))
+    envs.mkdir(0o700)
+    if (old / "pyc").exists():  # pip's installations leave none
+        (old / "pyc").rename(envs / "pyc")
+    shutil.rmtree(old)
     node.start()
 
 
@@ -158,7 +164,7 @@ def test_attempts_get_the_versions_of_the_check(tmp_path: Path, index: Index) ->
         return course.wait_marked()["ana"]
 
     tests = {**GIVEN, "test_it.py": "import port, tidelib\ndef test_it(): assert port.WANTS == tidelib.VERSION\n"}
-    with Node(tmp_path, *token_options(tmp_path), env=settings(index)) as node:
+    with Node(tmp_path, *token_options(tmp_path), env=settings(index), is_warm=True) as node:
         course = Course.create(node, STAFF, tests, "name\nana\n")
         assert mark("WANTS = 1") == 20
         publish(index, 2)
@@ -207,7 +213,7 @@ def test_an_aged_choice_is_renewed(tmp_path: Path, index: Index, installer: str)
 
 def test_no_run_waits_for_a_silent_index(tmp_path: Path, index: Index) -> None:
     suite = write(tmp_path / "suite", SUITE)
-    with Node(tmp_path, "--env-max-age", "1ms", env=settings(index)) as node:
+    with Node(tmp_path, "--env-max-age", "1ms", env=settings(index), is_warm=True) as node:
         client(node, "run", suite)
         index.faults["/simple/tidelib/"] = itertools.repeat(0)
         assert versions(node, client(node, "run", suite)) == [1]

@@ -102,7 +102,7 @@ def check(installer: str, folder: pathlib.Path, wheels: pathlib.Path) -> None:
         if installer == "pip":  # A node with pip refuses further indexes.
             del env["PIP_EXTRA_INDEX_URL"]
             projects = {key: row for key, row in projects.items() if not key.startswith(("locked", "newer", "extra"))}
-        with Node(folder, env=env) as node:
+        with Node(folder, env=env, is_warm=True) as node:
             assert f"installer  {installer}" in pathlib.Path(node.log).read_text()
             assert results(node, projects) == {name: result for name, (_, result) in projects.items()}, installer
             main.faults.clear()

@@ -115,7 +115,7 @@ def test_a_release_that_is_deleted_during_the_installation_is_replaced(tmp_path:
     before = index.files["/simple/tally/"]
     index.add_wheel("tally", "1.1")
     index.faults["/simple/tally/"] = delete_after_first_request()
-    with Node(tmp_path / "node", env=node_variables(index)) as node:
+    with Node(tmp_path / "node", env=node_variables(index), is_warm=True) as node:
         desk = Desk(node, tmp_path)
         desk.write({"one/requirements.txt": "tally\n", "one/test_it.py": "def test_it(): import tally\n"})
         desk.type("run one")
@@ -220,7 +220,7 @@ def break_pytest(index: Index) -> dict[str, bytes]:
 @WITHOUT_ASAN
 @pytest.mark.parametrize("installer", INSTALLERS)
 def test_a_renewal_counts_only_if_pytest_starts(tmp_path: Path, index: Index, installer: str) -> None:
-    with Node(tmp_path / "node", env=node_variables(index, installer)) as node:
+    with Node(tmp_path / "node", env=node_variables(index, installer), is_warm=True) as node:
         time = Timeline(node, tmp_path)
         assert time.run("plain") == 20
         break_pytest(index)

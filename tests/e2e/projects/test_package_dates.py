@@ -77,7 +77,8 @@ def api(server: gitserver.GitServer) -> Iterator[StatusApi]:
 @pytest.fixture(scope="module")
 def node(server: gitserver.GitServer, api: StatusApi, env: Dict[str, Optional[str]],
          tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
-    with Node(tmp_path_factory.mktemp("node"), *server.node_options(), *api.node_options(), env=env) as node:
+    with Node(tmp_path_factory.mktemp("node"), *server.node_options(), *api.node_options(), env=env,
+              is_warm=True) as node:
         yield node
 
 

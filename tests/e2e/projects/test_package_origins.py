@@ -45,7 +45,8 @@ def locked() -> Iterator[Index]:
 
 @pytest.fixture(scope="module")
 def node(company: Index, locked: Index, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
-    with Node(tmp_path_factory.mktemp("node"), "--allow-index", company.url, "--allow-index", locked.url) as node:
+    with Node(tmp_path_factory.mktemp("node"), "--allow-index", company.url, "--allow-index", locked.url,
+              is_warm=True) as node:
         yield node
 
 

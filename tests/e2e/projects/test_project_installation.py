@@ -76,7 +76,7 @@ def node(server: gitserver.GitServer, tmp_path_factory: pytest.TempPathFactory) 
     with Index() as index:
         index.add_wheel("jarlib")
         env = {**server.node_env(installs=True), "PIP_EXTRA_INDEX_URL": index.url}
-        with Node(tmp_path_factory.mktemp("node"), *server.node_options(), env=env) as node:
+        with Node(tmp_path_factory.mktemp("node"), *server.node_options(), env=env, is_warm=True) as node:
             yield node
 
 
