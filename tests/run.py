@@ -719,8 +719,8 @@ def main(argv):
             print(f"--ci cannot run: {sandbox_probe.why_not()}\n0 passed, 1 failed, 0 skipped")
             return 1
         print(f"==> {sandbox_probe.why_not()}: only harmless tests run", flush=True)
-    surroundings.put_python_first()
     surroundings.make_temporary_folder(may_be_in_memory=not options.full)
+    surroundings.put_python_first()
     atexit.register(surroundings.remove_temporary_folder)
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, stop)

@@ -5,14 +5,22 @@ import os
 import subprocess
 import sys
 import tempfile
+from pathlib import Path
 
 MEMORY = "/dev/shm"
 ROOM_BYTES = 6 << 30  # for the files of the tests that run at a time, and for their processes
 
 
 def put_python_first() -> None:
-    """Makes this interpreter the `python3` of nodes and programs, which then start no version manager's script."""
-    os.environ["PATH"] = os.path.dirname(os.path.realpath(sys.executable)) + os.pathsep + os.environ.get("PATH", "")
+    """Makes this interpreter the `python3` of nodes and programs, which then start no version manager's script.
+    Call make_temporary_folder() first."""
+    program = Path(sys.executable).resolve()
+    folders = [program.parent]
+    if program.with_name("python3").resolve() != program:  # as for /usr/bin/python3.15 beside an older default
+        folders.insert(0, Path(tempfile.gettempdir(), "bin"))
+        folders[0].mkdir()
+        (folders[0] / "python3").symlink_to(program)
+    os.environ["PATH"] = os.pathsep.join([*map(str, folders), os.environ.get("PATH", "")])
 
 
 def has_room_in_memory() -> bool:
