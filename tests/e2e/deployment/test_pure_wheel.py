@@ -94,7 +94,8 @@ def test_beside_pytest_6(site: pathlib.Path, tmp_path: pathlib.Path) -> None:
 
 @pytest.mark.parametrize("variables, cause", [
     ({"CC": "/bin/false"}, "it needs GCC 16 or clang 22, and /bin/false is neither."),
-    ({"PKG_CONFIG_LIBDIR": "/none"}, "it needs the libraries and headers of libarchive, libcurl, ")], ids=["compiler", "libraries"])
+    ({"PKG_CONFIG_LIBDIR": "/none"}, "it needs the libraries and headers of libarchive, libcurl, ")],
+    ids=["compiler", "libraries"])
 def test_a_failed_build_falls_back_to_it_and_says_why(tmp_path: pathlib.Path, variables: dict[str, str],
                                                       cause: str) -> None:
     pip("wheel", "--no-deps", "--wheel-dir", tmp_path, f"-Cbuild-dir={tmp_path}/build", ROOT, **variables)
