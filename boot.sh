@@ -177,7 +177,8 @@ install_from_conda() {
 # install_from_pypi LIST FOLDER: a folder of its own, so that no system package is touched. The output is in FOLDER.log.
 install_from_pypi() {
     rm -rf "$2"
-    "$python" -m pip install --quiet --disable-pip-version-check --target "$2" -r "$1" </dev/null >"$2.log" 2>&1
+    PIP_REQUIRE_VIRTUALENV=0 PIP_USER=0 "$python" -m pip install --quiet --disable-pip-version-check \
+        --target "$2" -r "$1" </dev/null >"$2.log" 2>&1
 }
 
 # uv installs environments several times faster than pip, which nodes take without it.
@@ -211,11 +212,16 @@ install_cmake() {
 # A build folder keeps its compiler, so one with an unsupported compiler is configured again.
 install_compiler() {
     local cache
+    local -a settings
     [[ -n ${CC:-} ]] || ! has_apt || cmake -P cmake/compiler.cmake 2>/dev/null ||
-        install_packages deps/debian-compiler.txt
+        (install_packages deps/debian-compiler.txt) ||
+        die "the build needs GCC 16 or clang 22; if you have one under another name, set CC"
     for cache in build/*/CMakeCache.txt; do
-        [[ ! -f $cache ]] || cmake "-D$(grep '^CMAKE_C_COMPILER:' "$cache")" -P cmake/compiler.cmake 2>/dev/null ||
-            rm -r "$cache" "${cache%/*}/CMakeFiles"
+        [[ -f $cache ]] || continue
+        mapfile -t settings < <(sed -nE 's/^CMAKE_C_COMPILER(_ARG1)?:/-D&/p' "$cache")
+        cmake "${settings[@]}" -P cmake/compiler.cmake 2>/dev/null && continue
+        say "    ${cache%/*} is configured again, because its compiler is too old"
+        rm -rf "$cache" "${cache%/*}/CMakeFiles"
     done
 }
 

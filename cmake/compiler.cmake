@@ -13,8 +13,8 @@ endfunction()
 block()
     set(named "${CMAKE_C_COMPILER}")
     if(named)
-        list(APPEND named ${CMAKE_C_COMPILER_ARG1}) # CMake splits CC="ccache gcc" like this
-        list(TRANSFORM named STRIP)
+        separate_arguments(rest UNIX_COMMAND "${CMAKE_C_COMPILER_ARG1}") # the further words of CC, as in "ccache gcc"
+        list(APPEND named ${rest})
     else()
         separate_arguments(named UNIX_COMMAND "$ENV{CC}")
     endif()

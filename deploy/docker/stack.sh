@@ -218,7 +218,7 @@ staff_token() {
 }
 
 stack_members() {
-    TESTMESH_TOKEN=$(staff_token) python3 - "$stack_url/network" <<'END' 2>/dev/null || printf '0\n'
+    TESTMESH_TOKEN=$(staff_token) "$python" - "$stack_url/network" <<'END' 2>/dev/null || printf '0\n'
 import json, os, sys, urllib.request
 
 request = urllib.request.Request(sys.argv[1])

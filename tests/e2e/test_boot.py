@@ -338,7 +338,7 @@ class FreshMachine:
     def build(self, apt=0, cmake=0, verb="build", ci="", compiler=0):
         self.asked.write_text("")
         self.tool("apt-get", f'[ "$3" != fish ] || exit 100; [ "$1" != install ] || {{ echo "apt-get $*" >>{self.asked}; exit {apt}; }}')
-        self.tool("cmake", f'case $1 in --list-presets) exit;; -P) exit {compiler};; -D*/old) exit 1;; -D*) exit;; esac\n'
+        self.tool("cmake", f'case $* in --list*) exit;; -P*) exit {compiler};; -D*new*) exit;; -D*) exit 1;; esac\n'
                            f'echo "cmake $*" >>{self.asked}; [ $1 != --build ] || seq -f "[%g/120] Building" 120; exit {cmake}')
         code, said = self.boot.run(*verb.split(), TESTMESH_PROGRAM="", PATH=f"{self.folder}:{os.environ['PATH']}", CI=ci,
                                    TESTMESH_POLICY_RC=str(self.folder / "policy-rc.d"))
@@ -360,9 +360,21 @@ def test_clang_is_installed_only_if_no_compiler_will_do(tmp_path, compiler):
 def test_a_build_folder_with_an_unsupported_compiler_is_configured_again(tmp_path):
     for name in "old", "new":
         (tmp_path / "build" / name / "CMakeFiles").mkdir(parents=True)
-        (tmp_path / "build" / name / "CMakeCache.txt").write_text(f"CMAKE_C_COMPILER:FILEPATH=/bin/{name}\n")
-    assert FreshMachine(tmp_path).build()[0] == 0
+        (tmp_path / "build" / name / "CMakeCache.txt").write_text(
+            f"CMAKE_C_COMPILER:FILEPATH=/bin/ccache\nCMAKE_C_COMPILER_ARG1:STRING= {name}\n")
+    code, said, _ = FreshMachine(tmp_path).build()
+    assert code == 0 and "build/old is configured again" in said, said
     assert [path.parent.name for path in tmp_path.glob("build/*/CMakeCache.txt")] == ["new"]
+
+
+def test_pip_settings_do_not_keep_tools_from_being_installed(tmp_path, monkeypatch):
+    machine = FreshMachine(tmp_path)
+    shutil.rmtree(tmp_path / "state" / "tools")
+    (tmp_path / "deps" / "python-tools.txt").write_text("iniconfig\n")
+    for name in "PIP_REQUIRE_VIRTUALENV", "PIP_USER":
+        monkeypatch.setenv(name, "1")
+    said = machine.build()[1]
+    assert (tmp_path / "state" / "tools" / "iniconfig").is_dir(), said
 
 
 def test_a_build_shows_its_progress(tmp_path):

@@ -19,10 +19,10 @@ def write_compiler(path: Path, *macros: str) -> None:
     path.chmod(0o755)
 
 
-def choose(folder: Path, **variables: str) -> subprocess.CompletedProcess[str]:
+def choose(folder: Path, *words: str, **variables: str) -> subprocess.CompletedProcess[str]:
     (folder / "ask.cmake").write_text(f'include([[{ROOT}/cmake/compiler.cmake]])\nmessage("${{CMAKE_C_COMPILER}}")\n')
-    return subprocess.run([shutil.which("cmake"), "-P", folder / "ask.cmake"], env={"PATH": str(folder), **variables},
-                          capture_output=True, text=True, check=False)
+    return subprocess.run([shutil.which("cmake"), *words, "-P", folder / "ask.cmake"],
+                          env={"PATH": str(folder), **variables}, capture_output=True, text=True, check=False)
 
 
 @pytest.mark.parametrize("macros, is_supported", [
@@ -39,6 +39,14 @@ def test_a_supported_compiler_is_found_unless_another_one_is_named(tmp_path: Pat
     write_compiler(tmp_path / "clang-22", "-D__clang_major__=22")
     assert choose(tmp_path).stderr == f"{tmp_path}/clang-22\n"
     assert SENTENCE.format("cc") in choose(tmp_path, CC="cc").stderr
+
+
+def test_a_compiler_with_a_launcher_and_options_is_accepted_again(tmp_path: Path) -> None:
+    """CMake stores all words of CC but the first as one text."""
+    write_compiler(tmp_path / "gcc", "-D__GNUC__=16")
+    env = shutil.which("env")
+    assert choose(tmp_path, CC=f"{env} A=1 gcc").returncode == 0
+    assert choose(tmp_path, f"-DCMAKE_C_COMPILER={env}", "-DCMAKE_C_COMPILER_ARG1= A=1 gcc").returncode == 0
 
 
 def test_the_build_takes_the_python_of_the_nodes(tmp_path: Path) -> None:
