@@ -26,7 +26,7 @@ from run import BUILD, ROOT, ensure_venv, run_command
 
 FIRST_RELEASE = "e463c74d35e7a0f5ff452d78557295a4e1300930"
 # `--full` had no findings at this commit. Advance it when clang-tidy has come to read many files.
-TIDIED = "bdfc775464af"
+TIDIED = "40ab59adf3b9"
 INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.M)
 TIDY_SETTINGS = {".clang-tidy", "tests/.clang-tidy", "cmake/flags.cmake", "deps/debian-lint.txt"}  # of every source
 LIMIT_S = 300  # of one program
