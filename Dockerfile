@@ -62,8 +62,8 @@ RUN cmake -S /src -B /build -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo -DTESTMES
 # The Debian packages that have the libraries it loads, and pip if there is no uv.
 RUN readelf -d /out/bin/testmesh | sed -nE 's/.*NEEDED.*\[(.*)\]/\1/p' \
         | while read -r name; do ldconfig -p | awk -v name="$name" '$1 == name { print $NF; exit }'; done \
-        | while read -r file; do dpkg -S "*/$(basename "$(readlink -f "$file")")" | cut -d: -f1; done \
-        | sort -u >/out/packages \
+        | while read -r file; do dpkg -S "*/$(basename "$(readlink -f "$file")")"; done \
+        | grep -v '^diversion ' | cut -d: -f1 | sort -u >/out/packages \
     && if [ ! -x /out/bin/uv ]; then echo python3-pip >>/out/packages; fi && cat /out/packages
 
 FROM debian:trixie-slim
