@@ -6,6 +6,9 @@ option(TESTMESH_DEBIAN "Install as Debian's policy demands" OFF)
 # Libraries outside the system's folders are found after the installation, too.
 set_target_properties(testmesh PROPERTIES INSTALL_RPATH_USE_LINK_PATH ON)
 install(TARGETS testmesh RUNTIME COMPONENT program)
+if(TESTMESH_DEBIAN) # A compiler outside of /usr may add its own folder. In the wheel, auditwheel removes that.
+    install(CODE "file(RPATH_REMOVE FILE \"\$ENV{DESTDIR}${CMAKE_INSTALL_FULL_BINDIR}/testmesh\")" COMPONENT program)
+endif()
 
 # The program knows its options best.
 set(texts ${CMAKE_CURRENT_BINARY_DIR}/texts)
